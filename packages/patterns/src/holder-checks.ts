@@ -1,10 +1,11 @@
 // Asks the runs that hold a queue's key or a semaphore's slot whether they have ended. Only that answer frees what a run
-// has not released itself. The entities ask every minute, so they depend on no message that could be lost.
+// has not released itself. The entities ask every minute, so they depend on no message that could be lost. A timer does
+// that without a write, and a reminder at growing intervals loads an entity again after a crash or a move.
 //
 // A run that doesn't answer may still be working. It keeps what it holds until an operator releases that.
 
 import type { ClusterManager } from '@actor/cluster';
-import { ask, type AskSpec, isActorError, type Protocol, tell, type TellSpec } from '@actor/core';
+import { ask, type AskSpec, type DurableContext, isActorError, message, type Protocol, tell, type TellSpec, type Timer } from '@actor/core';
 import { messageOf } from '@actor/core/plugin';
 import { type WaitOptions, type WorkflowMessages, type Workflows, workflows } from '@actor/workflow';
 import { checkingSchema } from './stored-value.ts';
@@ -24,6 +25,8 @@ type Verdict = { readonly hasEnded?: boolean; readonly unreachable?: string };
 type Checked = Verdict & Pick<Holder, 'runId' | 'id'>;
 
 export type HolderMessages = {
+  /** The message of the timer. */
+  poll: TellSpec<void>;
   /** The result of a check, if it differs from what the entity has stored. */
   checked: TellSpec<Checked>;
   /** Takes the key or the slots from the run with this id, and replies whether it held any. */
@@ -31,19 +34,26 @@ export type HolderMessages = {
 };
 
 export const holderMessages: HolderMessages = {
+  poll: tell(),
   checked: tell<Checked>(),
   forceRelease: ask<string, boolean>(
     checkingSchema<string>((runId) => (typeof runId === 'string' ? undefined : "expected a run's id")),
   ),
 };
 
-interface HeldContext {
-  readonly entityId: string;
-  readonly stopping: AbortSignal;
-  readonly self: { readonly tell: { checked(result: Checked): unknown } };
-  afterCommit(body: () => unknown): void;
-}
+type HeldContext = Pick<
+  DurableContext<HolderMessages, unknown, unknown>,
+  'entityId' | 'stopping' | 'afterCommit' | 'every'
+> & { readonly self: { readonly tell: { checked(result: Checked): unknown } } };
 
+const reminderCrons = ['* * * * *', '*/4 * * * *', '*/15 * * * *', '0 * * * *'];
+
+/** Returns the schedule of the reminder after it has fired this many times. It recurs, so it outlasts a failure. */
+export const reminderTimeAfter = (firings: number): { cron: string } => ({
+  cron: reminderCrons[firings] ?? '0 */2 * * *',
+});
+
+const pollMs = 60_000;
 const checkTimeoutMs = 20_000;
 /** A failure that no later check has confirmed is dropped, because its entity may have moved. */
 const failureKeepMs = 150_000;
@@ -57,6 +67,8 @@ export class HolderChecks {
   readonly #runs: ReadonlyMap<string, Workflows>;
   /** The holders whose last check has failed, oldest first. */
   readonly #failures = new Map<string, { readonly atMs: number; readonly warning: string | undefined }>();
+  /** The timer of each loaded entity that has one, by its `ctx.stopping`. */
+  readonly #timers = new WeakMap<AbortSignal, Timer>();
 
   constructor(cluster: ClusterManager, type: string, protocols: readonly Protocol<WorkflowMessages>[]) {
     this.#cluster = cluster;
@@ -83,6 +95,21 @@ export class HolderChecks {
     if (state === 'new' || state === 'done' || state === 'cancelled') return { hasEnded: true };
     if (id === undefined) return {};
     return { hasEnded: !(await run.history(call)).entries.some(({ value }) => value === JSON.stringify(id)) };
+  }
+
+  /** Checks the holders and starts the timer, unless it is running. */
+  watch(ctx: HeldContext, holders: readonly Holder[]): void {
+    if (holders.length === 0 || this.#timers.has(ctx.stopping)) return;
+    this.#timers.set(ctx.stopping, ctx.every(pollMs, message('poll'), { keepAlive: true }));
+    this.poll(ctx, holders);
+  }
+
+  /** Checks the holders, or stops the timer if there are none. */
+  poll(ctx: HeldContext, holders: readonly Holder[]): void {
+    for (const holder of holders) this.check(ctx, holder);
+    if (holders.length > 0) return;
+    this.#timers.get(ctx.stopping)?.cancel();
+    this.#timers.delete(ctx.stopping);
   }
 
   /** Asks the holder in the background, and sends the entity `checked`. */

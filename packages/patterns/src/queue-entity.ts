@@ -25,7 +25,7 @@ import {
   countInputs,
   deleteCleared,
   erase,
-  holderOf,
+  holdersOf,
   isFull,
   isRunning,
   list,
@@ -50,6 +50,7 @@ export function queueEntity(
       // A queue that df220638 has stored has no reminder while a run is open.
       if (isRunning(ctx.state) && !(await ctx.reminders()).some((one) => one.name === 'retry'))
         setTimers(ctx);
+      ctx.args.checks.watch(ctx, holdersOf(ctx));
     },
     on: {
       add(ctx, input) {
@@ -81,13 +82,13 @@ export function queueEntity(
         await advance(ctx);
       },
       deleteCleared,
-      async wake(ctx) {
+      async wake(ctx, firings) {
         const { current } = ctx.state;
+        ctx.args.checks.watch(ctx, holdersOf(ctx));
         if (current?.startError !== undefined) start(ctx, current.job);
-        else if (current !== undefined)
-          ctx.args.checks.check(ctx, { ...holderOf(ctx, current.job.runId), mayBeStarting: true });
-        await advance(ctx);
+        await advance(ctx, firings);
       },
+      poll: (ctx) => ctx.args.checks.poll(ctx, holdersOf(ctx)),
       // The notice only brings the next check forward. The id may have a newer run by now.
       ended: async (ctx, { id }) => checkStarted(ctx, id),
       async checked(ctx, { runId, hasEnded, unreachable }) {

@@ -67,7 +67,8 @@ export type QueueMessages = HolderMessages & {
   /** Counts an owner's inputs in one page. */
   count: AskSpec<Erasure, InputCount>;
   deleteCleared: TellSpec<void>;
-  wake: TellSpec<void>;
+  /** The payload counts the firings of the reminder since the queue last advanced. */
+  wake: TellSpec<number | undefined>;
   ended: TellSpec<RunEnded>;
   notStarted: TellSpec<Undelivered<unknown>>;
   status: ViewSpec<void, RunQueueStatus, { full: void }, false>;
@@ -94,7 +95,7 @@ export function queueProtocol(
     erase: ask<Erasure, string | undefined>(),
     count: ask<Erasure, InputCount>(),
     deleteCleared: tell(),
-    wake: tell(),
+    wake: tell<number | undefined>(),
     ended: tell<RunEnded>(),
     notStarted: tell<Undelivered<unknown>>(),
     status: view<void, RunQueueStatus, { full: void }>(),

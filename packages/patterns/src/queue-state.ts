@@ -3,8 +3,8 @@
 import { ActorError, collection, type DurableContext, message, type Protocol } from '@actor/core';
 import { messageOf } from '@actor/core/plugin';
 import type { WorkflowMessages } from '@actor/workflow';
-import type { Holder, HolderChecks } from './holder-checks.ts';
-import { deletionsPerWriteMax, everyMinute, idleQueueKeepMs, itemKeyOf } from './hosting.ts';
+import { type Holder, type HolderChecks, reminderTimeAfter } from './holder-checks.ts';
+import { deletionsPerWriteMax, idleQueueKeepMs, itemKeyOf } from './hosting.ts';
 import { isOlder, outboxStampOf, type Stamp } from './input-order.ts';
 import type { Owner } from './owner.ts';
 import {
@@ -200,11 +200,11 @@ export async function erase(
   return undefined;
 }
 
-export const holderOf = ({ state, args }: Context, runId: string): Holder => ({
-  workflow: args.workflow.name,
-  runId,
-  unreachable: state.current?.unreachable,
-});
+export function holdersOf({ state: { current }, args }: Context): Holder[] {
+  if (current === undefined || current.startError !== undefined) return [];
+  const { job, unreachable } = current;
+  return [{ workflow: args.workflow.name, runId: job.runId, unreachable, mayBeStarting: true }];
+}
 
 /**
  * Checks a run that is known to have started, in this transaction, so that the same write starts the next run. If the run
@@ -212,7 +212,8 @@ export const holderOf = ({ state, args }: Context, runId: string): Holder => ({
  */
 export async function checkStarted(ctx: Context, runId: string): Promise<void> {
   if (ctx.state.current?.job.runId !== runId) return;
-  const { hasEnded } = await ctx.args.checks.ask(holderOf(ctx, runId), { timeoutMs: handlerWaitMaxMs });
+  const { checks, workflow } = ctx.args;
+  const { hasEnded } = await checks.ask({ workflow: workflow.name, runId }, { timeoutMs: handlerWaitMaxMs });
   if (hasEnded === true) await release(ctx, runId);
 }
 
@@ -226,7 +227,7 @@ export async function release(ctx: Context, runId: string): Promise<boolean> {
 }
 
 /** Starts the next run if it is due. In a debounce, it replaces a run that could not start. */
-export async function advance(ctx: Context): Promise<void> {
+export async function advance(ctx: Context, firings = 0): Promise<void> {
   const { state } = ctx;
   const { current, delayed } = state;
   const isDue = delayed ? delayed.dueMs <= ctx.now() && !isRunning(state) : current === undefined;
@@ -239,17 +240,17 @@ export async function advance(ctx: Context): Promise<void> {
     }
   }
   if (state.waiting === 0) state.delayed = undefined;
-  setTimers(ctx);
+  setTimers(ctx, isDue || state.current?.startError !== undefined ? 0 : firings);
 }
 
-export function setTimers(ctx: Context): void {
+export function setTimers(ctx: Context, firings = 0): void {
   const { state } = ctx;
   ctx.deleteAfter(isIdle(state) ? idleQueueKeepMs : null);
   if (isIdle(state)) ctx.forget('retry');
-  else ctx.remind('retry', everyMinute, message('wake'));
+  else ctx.remind('retry', reminderTimeAfter(firings), message('wake', firings + 1));
   // A reminder stores the headers of the input that has set it, so it must not outlast an erased one.
   if (state.delayed === undefined || isRunning(state)) ctx.forget('due');
-  else ctx.remind('due', { at: state.delayed.dueMs }, message('wake'));
+  else ctx.remind('due', { at: state.delayed.dueMs }, message('wake', 0));
 }
 
 export function start(ctx: Context, job: Job): void {

@@ -16,8 +16,8 @@ import {
   view,
   type ViewSpec,
 } from '@actor/core';
-import { type Holder, type HolderChecks, type HolderMessages, holderMessages } from './holder-checks.ts';
-import { everyMinute, idleQueueKeepMs, itemKeyOf } from './hosting.ts';
+import { type Holder, type HolderChecks, type HolderMessages, holderMessages, reminderTimeAfter } from './holder-checks.ts';
+import { idleQueueKeepMs, itemKeyOf } from './hosting.ts';
 
 /** The runs of one key or tenant. */
 export interface SemaphoreStatus {
@@ -47,7 +47,8 @@ export type SlotMessages = HolderMessages & {
   release: AskSpec<{ id: string; itemKey?: string | undefined }, void>;
   /** Replies with false if the ticket neither waits nor holds a slot, as after the loss of a local store. */
   hasTicket: AskSpec<string, boolean>;
-  check: TellSpec<void>;
+  /** The payload counts the firings of the reminder since the last grant. */
+  check: TellSpec<number | undefined>;
   notGranted: TellSpec<unknown>;
   holds: ViewSpec<string, boolean, object, false>;
   status: ViewSpec<string, SemaphoreStatus, object, false>;
@@ -90,7 +91,7 @@ export function slotsEntity(
     release: ask<{ id: string; itemKey?: string | undefined }>(),
     ...holderMessages,
     hasTicket: ask<string, boolean>(),
-    check: tell(),
+    check: tell<number | undefined>(),
     notGranted: tell<unknown>(),
     holds: view<string, boolean>(),
     status: view<string, SemaphoreStatus>(),
@@ -110,6 +111,7 @@ export function slotsEntity(
           state.queues.find((queue) => queue.tenant === tenant)?.waiting,
         ),
     },
+    onStart: (ctx) => ctx.args.watch(ctx, ctx.state.holders),
     on: {
       acquire(ctx, request) {
         const sender = ctx.sender?.address;
@@ -125,8 +127,10 @@ export function slotsEntity(
         }
         await grantFreeSlots(ctx, Wait, limits);
       },
-      async check(ctx) {
-        for (const holder of ctx.state.holders) ctx.args.check(ctx, holder);
+      poll: (ctx) => ctx.args.poll(ctx, ctx.state.holders),
+      async check(ctx, firings = 0) {
+        ctx.args.watch(ctx, ctx.state.holders);
+        remindToCheck(ctx, firings);
         // A deploy may have raised the limits.
         await grantFreeSlots(ctx, Wait, limits);
       },
@@ -148,12 +152,15 @@ export function refuseRestore(exported: unknown, stored: unknown): string | unde
   return 'runs hold its slots, in the export or now, so a slot could get two holders or stay blocked. To free a slot, call forceRelease';
 }
 
+const remindToCheck = (ctx: Context, firings: number): void =>
+  ctx.remind('check', reminderTimeAfter(firings), message('check', firings + 1));
+
 function acquire(ctx: Context, ticket: Ticket, limits: SlotLimits): string | undefined {
   const { holders, queues } = ctx.state;
   const { tenant } = ticket;
   if (holders.length === 0) {
     ctx.deleteAfter(null);
-    ctx.remind('check', everyMinute, message('check'));
+    remindToCheck(ctx, 0);
   }
   const queue = queues.find((one) => one.tenant === tenant);
   const held = holders.filter((holder) => holder.tenant === tenant).length;
@@ -227,6 +234,7 @@ async function grantFreeSlots(ctx: Context, Wait: Protocol<WaitMessages>, limits
     // Check the new holder at once, or a run that has stopped waiting would block the slot until the next
     // check.
     ctx.args.check(ctx, next.value);
+    remindToCheck(ctx, 0);
   }
   if (holders.length > 0) return;
   ctx.forget('check');
