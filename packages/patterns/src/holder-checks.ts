@@ -5,7 +5,17 @@
 // A run that doesn't answer may still be working. It keeps what it holds until an operator releases that.
 
 import type { ClusterManager } from '@actor/cluster';
-import { ask, type AskSpec, type DurableContext, isActorError, message, type Protocol, tell, type TellSpec, type Timer } from '@actor/core';
+import {
+  ask,
+  type AskSpec,
+  type DurableContext,
+  isActorError,
+  message,
+  type Protocol,
+  tell,
+  type TellSpec,
+  type Timer,
+} from '@actor/core';
 import { messageOf } from '@actor/core/plugin';
 import { type WaitOptions, type WorkflowMessages, type Workflows, workflows } from '@actor/workflow';
 import { checkingSchema } from './stored-value.ts';
@@ -62,7 +72,7 @@ const warningsMax = 10;
 const quoteForShell = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
 
 export class HolderChecks {
-  readonly #cluster: ClusterManager;
+  readonly cluster: ClusterManager;
   readonly #type: string;
   readonly #runs: ReadonlyMap<string, Workflows>;
   /** The holders whose last check has failed, oldest first. */
@@ -71,7 +81,7 @@ export class HolderChecks {
   readonly #timers = new WeakMap<AbortSignal, Timer>();
 
   constructor(cluster: ClusterManager, type: string, protocols: readonly Protocol<WorkflowMessages>[]) {
-    this.#cluster = cluster;
+    this.cluster = cluster;
     this.#type = type;
     this.#runs = new Map(protocols.map((one) => [one.name, workflows(cluster, one)]));
   }
@@ -127,7 +137,7 @@ export class HolderChecks {
       const hasFailedBefore = this.forget(entityId, runId) || holder.unreachable !== undefined;
       if (verdict.unreachable !== undefined) {
         const warning = hasFailedBefore ? this.#describe(entityId, holder, verdict.unreachable) : undefined;
-        const atMs = this.#cluster.system.runtime.monotonicMs();
+        const atMs = this.cluster.system.runtime.monotonicMs();
         this.#failures.set(JSON.stringify([entityId, runId]), { atMs, warning });
         if (!hasFailedBefore) return;
       }
@@ -147,7 +157,7 @@ export class HolderChecks {
   }
 
   #dropOldFailures(): void {
-    const oldestMs = this.#cluster.system.runtime.monotonicMs() - failureKeepMs;
+    const oldestMs = this.cluster.system.runtime.monotonicMs() - failureKeepMs;
     for (const [key, { atMs }] of this.#failures) {
       if (atMs >= oldestMs) return;
       this.#failures.delete(key);

@@ -11,9 +11,6 @@ export type HostOptions = Pick<EntityOptions<void>, 'store' | 'stateLoss' | 'sha
 /** An empty queue is deleted after this time, so that a key that is no longer used takes no space. */
 export const idleQueueKeepMs = 86_400_000;
 
-/** A recurring reminder fires again after it has failed, so work that must not stop uses one. */
-export const everyMinute = { cron: '* * * * *' } as const;
-
 /** Returns a key that sorts a collection's items by this number. */
 export const itemKeyOf = (number: number): string => String(number).padStart(16, '0');
 

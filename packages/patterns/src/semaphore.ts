@@ -1,5 +1,4 @@
-// The semaphore behind `fairQueue` and `mutex`, with which a run holds a slot across several steps. The run
-// waits for the slot in a child run, so that its own protocol needs no message.
+// The semaphore behind `fairQueue` and `mutex`, with which a run holds a slot across several steps.
 //
 // A slot never expires. The run releases it, also in an undo. If the run can't, because it has ended without
 // its undo or has started over, its history shows that, and the slot is taken back.
@@ -19,8 +18,9 @@ import { optionRules as rules, optionsError, type OptionRows, OptionTable, shown
 import { FinalError, type RetryOptions, type Run, type WorkflowMessages, workflows } from '@actor/workflow';
 import { HolderChecks } from './holder-checks.ts';
 import { type HostOptions, workflowRule } from './hosting.ts';
-import { waitWorkflow } from './slot-wait.ts';
+import { type HoldingRun, type SlotRequest, waitForSlot, waitWorkflow } from './slot-wait.ts';
 import {
+  type Queued,
   refuseRestore,
   type SemaphoreStatus,
   type SlotLimits,
@@ -36,8 +36,8 @@ export interface SemaphoreOptions {
   /** The protocols of the workflows whose runs call `hold`. */
   readonly workflows: readonly Protocol<WorkflowMessages>[];
   /**
-   * The maximum number of runs that wait for one tenant or key. Further runs try again for about an hour, and
-   * then become stuck.
+   * The maximum number of runs that wait for one tenant or key. Further runs try again, at least every minute, until
+   * they fit.
    * @defaultValue 10_000
    */
   readonly waitingMax?: number | undefined;
@@ -77,35 +77,17 @@ export interface Semaphore {
   /**
    * Waits for a slot, calls `body`, and releases the slot when `body` returns, or throws an error that the
    * run catches. A run that fails or is cancelled inside `body` first undoes the steps of `body`. A stuck run
-   * keeps its slot. Each call adds up to four steps to the history.
+   * keeps its slot. Each call adds three steps to the history, and a few more if it waits for hours.
    * @param name - The prefix of those steps' names. Give parallel calls different names.
    * @param key - The tenant of a fair queue, or the resource of a mutex, with 1 to 256 characters.
    */
-  hold<T>(
-    run: Pick<Run, 'id' | 'step' | 'child' | 'entities'>,
-    name: string,
-    key: string,
-    body: () => T,
-  ): Promise<Awaited<T>>;
-  /** Holds a slot, unless it has to wait for longer than `timeoutMs`. */
   hold<T>(
     run: Pick<Run, 'id' | 'step' | 'child' | 'entities' | 'now'>,
     name: string,
     key: string,
     body: () => T,
-    options: HoldOptions,
+    options?: HoldOptions,
   ): Promise<Awaited<T>>;
-}
-
-type HoldingRun = Parameters<Semaphore['hold']>[0];
-
-interface SlotRequest {
-  readonly Slots: Protocol<SlotMessages>;
-  readonly Wait: Protocol<WaitMessages>;
-  readonly step: string;
-  readonly key: string;
-  readonly entityId: string;
-  readonly untilMs: number;
 }
 
 const retry = { max: 60, maxMs: 60_000 };
@@ -127,7 +109,8 @@ export function createSemaphore(
       run: HoldingRun,
       step: string,
       key: string,
-      ...[body, given]: [() => T, HoldOptions?]
+      body: () => T,
+      given?: HoldOptions,
     ): Promise<Awaited<T>> {
       if (typeof key !== 'string' || key === '' || key.length > 256)
         throw optionsError([{ path: 'key', message: `must have 1 to 256 characters, not ${shown(key)}` }]);
@@ -167,18 +150,24 @@ async function holdSlot<T>(run: HoldingRun, request: SlotRequest, body: () => T)
     { id, tenant: key, runId: run.id },
     {
       name: `${step}: acquire`,
-      retry: hasTimeout ? retryWithin(untilMs - run.now()) : retry,
-      undo: (queued, { entities }) => entities(Slots).get(entityId).ask.release({ id, itemKey: queued }),
+      retry: hasTimeout ? retryWithin(untilMs - run.now()) : { ...retry, max: Infinity },
+      undo: (reply, { entities }) =>
+        entities(Slots)
+          .get(entityId)
+          .ask.release({ id, itemKey: itemKeyIn(reply) }),
     },
   );
-  const itemKey = await (hasTimeout
+  const queued = await (hasTimeout
     ? acquired.catch((error: unknown) => Promise.reject(timeoutError(error)))
     : acquired);
-  const releaseSlot = () => release({ id, itemKey }, { name: `${step}: release`, retry });
+  const releaseSlot = () => release({ id, itemKey: itemKeyIn(queued) }, { name: `${step}: release`, retry });
   let result: Awaited<T>;
   try {
     const input = hasTimeout ? { entityId, untilMs } : entityId;
-    const failure = itemKey === undefined ? undefined : await run.child(`${step}: wait`, Wait, input, { id });
+    const failure =
+      typeof queued === 'string'
+        ? await run.child(`${step}: wait`, Wait, input, { id })
+        : queued && (await waitForSlot(run, request, id));
     if (failure === 'timeout' || (hasTimeout && run.now() > untilMs)) throw timeoutError();
     result = await (failure === 'lost' ? holdSlot(run, request, body) : body());
   } catch (error) {
@@ -190,6 +179,9 @@ async function holdSlot<T>(run: HoldingRun, request: SlotRequest, body: () => T)
   await releaseSlot();
   return result;
 }
+
+const itemKeyIn = (queued: Queued | undefined): string | undefined =>
+  typeof queued === 'object' ? queued.itemKey : queued;
 
 /** Spreads the attempts to enter a full queue over this time, about a second or more apart. */
 function retryWithin(ms: number): RetryOptions {

@@ -16,7 +16,14 @@ import {
   view,
   type ViewSpec,
 } from '@actor/core';
-import { type Holder, type HolderChecks, type HolderMessages, holderMessages, reminderTimeAfter } from './holder-checks.ts';
+import { sendSignal } from '@actor/workflow';
+import {
+  type Holder,
+  type HolderChecks,
+  type HolderMessages,
+  holderMessages,
+  reminderTimeAfter,
+} from './holder-checks.ts';
 import { idleQueueKeepMs, itemKeyOf } from './hosting.ts';
 
 /** The runs of one key or tenant. */
@@ -39,11 +46,17 @@ export interface SlotLimits {
 interface Ticket extends Holder {
   readonly id: string;
   readonly tenant: string;
+  /** True if the run itself waits for the grant. Otherwise a child run does: see slot-wait.ts. */
+  readonly isSignalled?: boolean;
 }
 
+type Request = Pick<Ticket, 'id' | 'tenant' | 'runId'>;
+/** The key of a waiting ticket's item. It is in an object if the ticket `isSignalled`. */
+export type Queued = string | { readonly itemKey: string };
+
 export type SlotMessages = HolderMessages & {
-  /** Replies with the key of the ticket's item if the ticket has to wait. */
-  acquire: AskSpec<Omit<Ticket, 'workflow'>, string | undefined>;
+  /** Replies with undefined if the ticket has got a slot at once. */
+  acquire: AskSpec<Request, Queued | undefined>;
   release: AskSpec<{ id: string; itemKey?: string | undefined }, void>;
   /** Replies with false if the ticket neither waits nor holds a slot, as after the loss of a local store. */
   hasTicket: AskSpec<string, boolean>;
@@ -87,7 +100,7 @@ export function slotsEntity(
   limits: SlotLimits,
 ): Entity<SlotMessages, SlotState, HolderChecks> {
   const Slots = protocol<SlotMessages>(name, {
-    acquire: ask<Omit<Ticket, 'workflow'>, string | undefined>(),
+    acquire: ask<Request, Queued | undefined>(),
     release: ask<{ id: string; itemKey?: string | undefined }>(),
     ...holderMessages,
     hasTicket: ask<string, boolean>(),
@@ -155,7 +168,7 @@ export function refuseRestore(exported: unknown, stored: unknown): string | unde
 const remindToCheck = (ctx: Context, firings: number): void =>
   ctx.remind('check', reminderTimeAfter(firings), message('check', firings + 1));
 
-function acquire(ctx: Context, ticket: Ticket, limits: SlotLimits): string | undefined {
+function acquire(ctx: Context, ticket: Ticket, limits: SlotLimits): Queued | undefined {
   const { holders, queues } = ctx.state;
   const { tenant } = ticket;
   if (holders.length === 0) {
@@ -177,9 +190,10 @@ function acquire(ctx: Context, ticket: Ticket, limits: SlotLimits): string | und
   const prefix = queue?.prefix ?? `${number}/`;
   if (queue === undefined) queues.push({ tenant, waiting: 1, prefix });
   else queue.waiting += 1;
-  ctx.collection(Waiting).put(prefix + itemKeyOf(number), ticket);
-  ctx.collection(ItemKeys).put(ticket.id, prefix + itemKeyOf(number));
-  return prefix + itemKeyOf(number);
+  const [itemKey, isSignalled] = [prefix + itemKeyOf(number), ctx.args.cluster.hasVersion(9)];
+  ctx.collection(Waiting).put(itemKey, { ...ticket, isSignalled });
+  ctx.collection(ItemKeys).put(ticket.id, itemKey);
+  return isSignalled ? { itemKey } : itemKey;
 }
 
 function dequeue(ctx: Context, itemKey: string, { id, tenant }: Ticket): void {
@@ -230,7 +244,8 @@ async function grantFreeSlots(ctx: Context, Wait: Protocol<WaitMessages>, limits
     if (next === undefined) break;
     dequeue(ctx, next.key, next.value);
     holders.push(next.value);
-    ctx.outbox(Wait, next.value.id).tell.granted(undefined, { onFailure: 'notGranted' });
+    if (next.value.isSignalled === true) sendSignal(ctx, next.value, next.value.id);
+    else ctx.outbox(Wait, next.value.id).tell.granted(undefined, { onFailure: 'notGranted' });
     // Check the new holder at once, or a run that has stopped waiting would block the slot until the next
     // check.
     ctx.args.check(ctx, next.value);

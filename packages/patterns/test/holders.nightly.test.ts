@@ -120,13 +120,13 @@ test('a run asks again if its lock has lost the request', () =>
       await jobs.get(name).start({ name });
       await sleep(1_000);
     }
-    const [id, itemKey] = (await jobs.get('b').history()).entries.map(({ value = '0' }): unknown =>
+    const [id, queued] = (await jobs.get('b').history()).entries.map(({ value = '0' }): unknown =>
       JSON.parse(value),
     );
     await cluster
       .entities(protocol('lock', { release: ask<object>() }))
       .get('db')
-      .ask.release({ id, itemKey });
+      .ask.release({ id, ...(queued as object) });
     await sleep(20_000);
     expect(log).toEqual(['a']);
     await skip(3_600_000);

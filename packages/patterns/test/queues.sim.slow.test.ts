@@ -34,7 +34,7 @@ test.each(seeds({ first: 1, count: 20, always: 1 }))(
       feedModel(1_000, random),
     ];
     const host = defineApp((cluster) => models.map((model) => model.host(cluster)));
-    return withFaults({ seed, host, expectedErrors: [/injected failure/] }, async (sim) => {
+    return withFaults({ seed, host, expectedErrors: [/injected failure/, /is full/] }, async (sim) => {
       const workloads = models.map((model, index) =>
         model.run({
           ...sim,

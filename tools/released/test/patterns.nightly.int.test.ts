@@ -156,6 +156,9 @@ test.each(seeds({ first: 1, count: 2 }))(
       await expectExactTotals();
       await use();
     }
+    // Runs that wait for the lock in a child run now share its queue with runs that wait themselves.
+    await call((app) => app.cluster.upgrade());
+    await use();
     for (const last of [round - 1, round]) await call((app) => app.raises.undo(`r${last}`));
     await call((app) => app.recounts.get('all').run({ where: {} }));
     await simulation.advance(90_000);

@@ -18,4 +18,6 @@ export interface GatedFix {
 }
 
 /** Each fix behind an `isActive` gate has an entry here, which `health()` lists while the fix waits. */
-export const gatedFixes: readonly GatedFix[] = [];
+export const gatedFixes: readonly GatedFix[] = [
+  { version: 9, problem: 'A run that waits for a mutex has a child run, which is written every hour.' },
+];
