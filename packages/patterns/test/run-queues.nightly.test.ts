@@ -37,7 +37,9 @@ function setUp(Queue: RunQueue<string>, { stepMs = 3_000, Hosted = Job, log = []
     );
     const Adder = protocol('adder', { add: ask<string, string>() });
     const adder = cluster
-      .entities(durable(Adder, { on: { add: async (_, text) => Queue.connect(cluster).add(text) } }))
+      .entities(
+        durable(Adder, { on: { add: async (_, text) => Queue.connect(cluster).add(text, { key: text }) } }),
+      )
       .get('a');
     const ref = cluster.entities(sender).get('s');
     return {
