@@ -13,7 +13,7 @@ type Queues = ReturnType<typeof hostQueues>;
 export type VisitIds = Record<string, string>;
 
 const Visit = protocol('visit', { run: ask<Input, string>(), approve: tell() });
-const Planner = protocol('planner', { plan: ask<string>(), request: ask<Input>(), lost: tell<unknown>() });
+const Planner = protocol('planner', { plan: ask<string>(), request: ask<Input>() });
 
 const visitWorkflow = (environment: Environment) =>
   workflow(Visit, async (run, { site, task }) => {
@@ -39,11 +39,10 @@ export function hostQueues(cluster: ClusterManager, environment: Environment) {
   const planner = durable(Planner, {
     state: () => ({}),
     on: {
-      request: (ctx, input) => Ordered.add(ctx, input, { onFailure: 'lost' }),
-      lost: fail,
+      request: (ctx, input) => Ordered.add(ctx, input),
       plan(ctx, task) {
-        LateOrdered.add(ctx, { site: 'late-ordered', task }, { onFailure: 'lost' });
-        LateDebounced.add(ctx, { site: 'late-debounced', task }, { onFailure: 'lost' });
+        LateOrdered.add(ctx, { site: 'late-ordered', task });
+        LateDebounced.add(ctx, { site: 'late-debounced', task });
       },
     },
   });
