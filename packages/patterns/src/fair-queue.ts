@@ -1,18 +1,33 @@
-// A concurrency limit that tenants share fairly. One entity holds all of its slots.
+// A concurrency limit that tenants share fairly. The scheduler of steps grants its slots, together with a step's other
+// permits. A cluster of version 8 stores them in one entity instead, and those holds count until they end.
 
+import { live } from '@actor/core';
 import { optionRules as rules, OptionTable } from '@actor/core/plugin';
-import { createSemaphore, type Semaphore, type SemaphoreOptions, semaphoreRows } from './semaphore.ts';
+import { type Run, SlotPool } from '@actor/workflow';
+import {
+  createSemaphore,
+  deadlineOfHold,
+  type HoldOptions,
+  holdTimeoutError,
+  type Semaphore,
+  type SemaphoreOptions,
+  semaphoreRows,
+} from './semaphore.ts';
+import type { HoldingRun } from './slot-wait.ts';
 
 /** The options of {@link fairQueue}. */
 export interface FairQueueOptions extends SemaphoreOptions {
   /** The number of slots in the whole cluster, up to 500. */
   readonly atOnce: number;
   /**
-   * The maximum number of slots that one tenant holds. The others stay free for tenants that arrive later.
+   * The maximum number of slots that one tenant holds. The others stay free for tenants that arrive later. A
+   * tenant gets the same fraction of each node's `stepsMax`.
    * @defaultValue half of `atOnce`, rounded up
    */
   readonly perTenant?: number | undefined;
 }
+
+type HoldArguments<T> = [run: HoldingRun, step: string, tenant: string, body: () => T, options?: HoldOptions];
 
 const fairQueueOptions: OptionTable<FairQueueOptions, 'perTenant'> = new OptionTable({
   ...semaphoreRows,
@@ -23,7 +38,7 @@ const fairQueueOptions: OptionTable<FairQueueOptions, 'perTenant'> = new OptionT
 /**
  * Defines a concurrency limit under which one tenant's backlog doesn't delay the others. A free slot goes to the
  * waiting tenant that holds the fewest, and within a tenant to the run that has waited longest.
- * @param name - The entity type of the queue. Its data is stored under this name.
+ * @param name - The name of the queue, which no entity type may have. Runs store it with their slots.
  * @example
  * const Senders = fairQueue('senders', { workflows: [Deliver], atOnce: 20 });
  * await Senders.hold(run, 'send', customer, () => run.step('send', () => send(event)));
@@ -31,5 +46,29 @@ const fairQueueOptions: OptionTable<FairQueueOptions, 'perTenant'> = new OptionT
 export function fairQueue(name: string, options: FairQueueOptions): Semaphore {
   const checked = fairQueueOptions.read(options);
   const { atOnce, perTenant = Math.ceil(atOnce / 2) } = checked;
-  return createSemaphore(name, { ...checked, perTenant }, () => 'all');
+  const pool = new SlotPool(name, { workflows: checked.workflows.map((one) => one.name), atOnce, perTenant });
+  const stored = createSemaphore(name, { ...checked, perTenant }, () => 'all');
+  return {
+    async hold<T>(...[run, step, tenant, body, given]: HoldArguments<T>): Promise<Awaited<T>> {
+      if (!pool.isAvailable(run, `${step}: ticket`)) return stored.hold(run, step, tenant, body, given);
+      const untilMs = deadlineOfHold(run, tenant, given);
+      if (untilMs === Infinity) return pool.hold(run, step, tenant, body);
+      const timeout = (run as Run).sleep(`${step}: timeout`, untilMs - run.now()).then(() => false);
+      return pool.hold(run, step, tenant, async () => {
+        const hasSlot = await Promise.race([run.step(`${step}: slot`, () => true), timeout]);
+        if (!hasSlot || run.now() > untilMs) throw holdTimeoutError(name, tenant);
+        return body();
+      });
+    },
+    host(cluster, hosting) {
+      const handle = stored.host(cluster, hosting);
+      pool.host(cluster, () => live(cluster.entities(stored.Slots).get('all')).holders().get());
+      return {
+        status: (tenant) => pool.status(cluster, tenant, handle.status(tenant)),
+        forceRelease: async (tenant, runId, call) =>
+          (await handle.forceRelease(tenant, runId, call)) ||
+          pool.release(cluster, tenant, runId, { timeoutMs: call?.timeoutMs, signal: call?.signal }),
+      };
+    },
+  };
 }

@@ -1,4 +1,4 @@
-// The semaphore behind `fairQueue` and `mutex`, with which a run holds a slot across several steps.
+// The stored semaphore behind `mutex`, with which a run holds a slot across several steps.
 //
 // A slot never expires. The run releases it, also in an undo. If the run can't, because it has ended without
 // its undo or has started over, its history shows that, and the slot is taken back.
@@ -36,8 +36,8 @@ export interface SemaphoreOptions {
   /** The protocols of the workflows whose runs call `hold`. */
   readonly workflows: readonly Protocol<WorkflowMessages>[];
   /**
-   * The maximum number of runs that wait for one tenant or key. Further runs try again, at least every minute, until
-   * they fit.
+   * The maximum number of runs in the queue of one lock. Further runs try again, at least every minute, until they fit. A
+   * fair queue has no such limit once the cluster has version 9.
    * @defaultValue 10_000
    */
   readonly waitingMax?: number | undefined;
@@ -76,9 +76,11 @@ export interface Semaphore {
   host(cluster: ClusterManager, options?: HostOptions): SemaphoreHandle;
   /**
    * Waits for a slot, calls `body`, and releases the slot when `body` returns, or throws an error that the
-   * run catches. A run that fails or is cancelled inside `body` first undoes the steps of `body`. A stuck run
-   * keeps its slot. Each call adds three steps to the history, and a few more if it waits for hours.
-   * @param name - The prefix of those steps' names. Give parallel calls different names.
+   * run catches. A run that fails or is cancelled inside `body` first undoes the steps of `body`.
+   *
+   * A run keeps a lock while it is stuck, and adds three steps to its history for it, or a few more if it waits for hours.
+   * A fair queue calls `body` at once, and its steps wait. It takes the slot back while they wait for a limit or a retry.
+   * @param name - The prefix of the names of added steps. Give parallel calls different names.
    * @param key - The tenant of a fair queue, or the resource of a mutex, with 1 to 256 characters.
    */
   hold<T>(
@@ -92,12 +94,23 @@ export interface Semaphore {
 
 const retry = { max: 60, maxMs: 60_000 };
 
+/** Validates the arguments of `hold`, and returns the time at which it gives up waiting. */
+export function deadlineOfHold(run: HoldingRun, key: string, given: HoldOptions | undefined): number {
+  if (typeof key !== 'string' || key === '' || key.length > 256)
+    throw optionsError([{ path: 'key', message: `must have 1 to 256 characters, not ${shown(key)}` }]);
+  const { timeoutMs } = holdOptions.read(given);
+  return timeoutMs === Infinity ? Infinity : run.now() + timeoutMs;
+}
+
+export const holdTimeoutError = (name: string, key: string, cause?: unknown): FinalError =>
+  new FinalError(`"${name}" had no slot for "${key}" within timeoutMs.`, { code: 'HOLD_TIMEOUT', cause });
+
 /** @param entityIdOf - Returns the entity whose slots a key uses. */
 export function createSemaphore(
   name: string,
   options: SemaphoreOptions & SlotLimits,
   entityIdOf: (key: string) => string,
-): Semaphore {
+): Semaphore & { readonly Slots: Protocol<SlotMessages> } {
   const Wait = protocol<WaitMessages>(`${name}-wait`, {
     run: ask<WaitInput, WaitFailure>(),
     granted: tell(),
@@ -105,6 +118,7 @@ export function createSemaphore(
   const slots = slotsEntity(name, Wait, options);
   const Slots = slots.protocol;
   return {
+    Slots,
     async hold<T>(
       run: HoldingRun,
       step: string,
@@ -112,10 +126,7 @@ export function createSemaphore(
       body: () => T,
       given?: HoldOptions,
     ): Promise<Awaited<T>> {
-      if (typeof key !== 'string' || key === '' || key.length > 256)
-        throw optionsError([{ path: 'key', message: `must have 1 to 256 characters, not ${shown(key)}` }]);
-      const { timeoutMs } = holdOptions.read(given);
-      const untilMs = timeoutMs === Infinity ? Infinity : run.now() + timeoutMs;
+      const untilMs = deadlineOfHold(run, key, given);
       return holdSlot(run, { Slots, Wait, step, key, entityId: entityIdOf(key), untilMs }, body);
     },
     host(cluster, hosting) {
@@ -139,11 +150,7 @@ export function createSemaphore(
 async function holdSlot<T>(run: HoldingRun, request: SlotRequest, body: () => T): Promise<Awaited<T>> {
   const { Slots, Wait, step, key, entityId, untilMs } = request;
   const hasTimeout = untilMs !== Infinity;
-  const timeoutError = (cause?: unknown) =>
-    new FinalError(`"${Slots.name}" had no slot for "${key}" within timeoutMs.`, {
-      code: 'HOLD_TIMEOUT',
-      cause,
-    });
+  const timeoutError = (cause?: unknown) => holdTimeoutError(Slots.name, key, cause);
   const { acquire, release } = run.entities(Slots).get(entityId).ask;
   const id = await run.step(`${step}: ticket`, (context) => context.key);
   const acquired = acquire(

@@ -16,7 +16,7 @@ import {
   view,
   type ViewSpec,
 } from '@actor/core';
-import { sendSignal } from '@actor/workflow';
+import { type OtherSlot, sendSignal } from '@actor/workflow';
 import {
   type Holder,
   type HolderChecks,
@@ -64,6 +64,7 @@ export type SlotMessages = HolderMessages & {
   check: TellSpec<number | undefined>;
   notGranted: TellSpec<unknown>;
   holds: ViewSpec<string, boolean, object, false>;
+  holders: ViewSpec<void, readonly OtherSlot[], object, false>;
   status: ViewSpec<string, SemaphoreStatus, object, false>;
 };
 
@@ -107,6 +108,7 @@ export function slotsEntity(
     check: tell<number | undefined>(),
     notGranted: tell<unknown>(),
     holds: view<string, boolean>(),
+    holders: view<void, readonly OtherSlot[]>(),
     status: view<string, SemaphoreStatus>(),
   });
   async function freeSlots(ctx: Context, isFreed: (holder: Ticket) => boolean): Promise<boolean> {
@@ -118,6 +120,7 @@ export function slotsEntity(
     state: (_: HolderChecks): SlotState => ({ holders: [], queues: [], lastNumber: 0 }),
     views: {
       holds: ({ state }, id) => state.holders.some((holder) => holder.id === id),
+      holders: ({ state }) => state.holders.map(({ id, tenant, runId }) => ({ id, tenant, runId })),
       status: ({ state }, tenant) =>
         statusOf(
           state.holders.filter((holder) => holder.tenant === tenant),

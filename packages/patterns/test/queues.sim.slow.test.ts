@@ -4,10 +4,11 @@ import { isActorError } from '@actor/core';
 import { RandomStream } from '@actor/core/testkit';
 import { test } from 'vitest';
 import { seeds } from '../../testkit/test/seeds.ts';
+import { fairQueueModel } from './fair-queue-model.ts';
 import { type Faults, withFaults } from './faults.ts';
 import { feedModel } from './feed-model.ts';
+import { mutexModel } from './mutex-model.ts';
 import { runQueueModel } from './run-queue-model.ts';
-import { semaphoreModel } from './semaphore-model.ts';
 
 interface Model {
   host(cluster: ClusterManager): unknown;
@@ -28,8 +29,8 @@ test.each(seeds({ first: 1, count: 20, always: 1 }))(
     const models: Model[] = [
       runQueueModel('fifo', random),
       runQueueModel('debounce', random),
-      semaphoreModel('fair', random),
-      semaphoreModel('mutex', random),
+      fairQueueModel(random),
+      mutexModel(random),
       feedModel(4, random),
       feedModel(1_000, random),
     ];

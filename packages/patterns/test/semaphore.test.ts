@@ -99,7 +99,7 @@ test("a tenant's backlog leaves slots free, and a free slot goes to the tenant t
 });
 
 test('a run that finds the queue full tries again', async () => {
-  const { log, options } = setUp(fairQueue('fair', { workflows: [Job], atOnce: 1, waitingMax: 1 }));
+  const { log, options } = setUp(mutex('lock', { workflows: [Job], waitingMax: 1 }));
   await testCluster({ ...options, expectedErrors: [/is full/] }, async ({ app, sleep }) => {
     for (const id of 'abc')
       await app.runs

@@ -29,4 +29,5 @@ export { sendSignal, untilSignal } from './replay/signals.ts';
 export type * from './contract/status.ts';
 export { workflow, type Workflow, type WorkflowOptions } from './contract/workflow.ts';
 export { WorkflowError, type WorkflowErrorCode } from './contract/workflow-error.ts';
+export { type OtherSlot, type PoolStatus, SlotPool, type SlotPoolOptions } from './slot-pool.ts';
 export { workflows, type Workflows, type AppWorkflowsOptions, type WorkflowsOptions } from './workflows.ts';

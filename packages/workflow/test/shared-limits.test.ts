@@ -65,7 +65,7 @@ test('a running step keeps its concurrency slot despite an outdated report that 
     allocator.acquire({ turn, node: 'a', terms: { atOnce: 1 }, isInvited }, 0);
   acquire('0', false);
   allocator.release('0', 0);
-  allocator.queue.addPage([{ workflow: 'job', id: '1', turn: '1' }]);
+  allocator.queue.addPage({ workflow: 'job', from: '' }, [{ workflow: 'job', id: '1', turn: '1' }]);
   allocator.nextAction(0);
   allocator.markAccepted('1', 'a');
   const answer = allocator.beginAudit('a');

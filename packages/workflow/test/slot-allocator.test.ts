@@ -15,7 +15,10 @@ test('a restarted slot allocator counts the slots that nodes hold, and grants th
   allocator.beginAudit('a')(['held'], 0);
   allocator.haveAllNodesReportedSlots = true;
   expect(allocator.nextAction(0)).toEqual({ read: { workflow: 'job', from: '' } });
-  allocator.queue.addPage(['1', '2', '3'].map((turn) => row(turn)));
+  allocator.queue.addPage(
+    { workflow: 'job', from: '' },
+    ['1', '2', '3'].map((turn) => row(turn)),
+  );
   expect([allocator.nextAction(0), allocator.nextAction(0), acquire('1')]).toEqual([
     { invite: row('1') },
     undefined,
@@ -34,7 +37,7 @@ test('a run keeps its place if a restarted allocator has offered it a slot that 
   const allocator = new SlotAllocator();
   allocator.beginAudit('a')(['held'], 0);
   allocator.haveAllNodesReportedSlots = true;
-  allocator.queue.addPage([row('1'), row('2')]);
+  allocator.queue.addPage({ workflow: 'job', from: '' }, [row('1'), row('2')]);
   expect(allocator.nextAction(0)).toEqual({ invite: row('1') });
   expect(
     allocator.acquire({ turn: '1', node: 'b', terms: { atOnce: 1 }, isInvited: true }, 0),

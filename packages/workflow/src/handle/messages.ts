@@ -235,6 +235,8 @@ export type RunMessages = {
    * Sent by a limit to offer a slot to a queued step. Replies with the node that accepts the slot, if any.
    */
   readonly 'workflow-turn': AskSpec<{ readonly limit: string; readonly turn: string }, string | undefined>;
+  /** Takes the slots that the run keeps for a tenant of a pool. */
+  readonly 'workflow-release': AskSpec<{ readonly limit: string; readonly tenantKey: string }, void>;
   readonly 'workflow-batch': AskSpec<BatchRequest, void>;
   /**
    * Sent to a batch by the entity of one of its runs. Replies with the run's status, unless the run has left
@@ -405,6 +407,9 @@ export const runMessages: RunMessages = {
   'workflow-schedule': scheduleMessageSpec,
   'workflow-turn': ask<{ readonly limit: string; readonly turn: string }, string | undefined>(
     objectSchema({ limit: rules.string, turn: rules.string }),
+  ),
+  'workflow-release': ask<{ readonly limit: string; readonly tenantKey: string }, void>(
+    objectSchema({ limit: rules.string, tenantKey: rules.string }),
   ),
   'workflow-batch': ask<BatchRequest, void>(
     objectSchema({ inputs: inputsRule, ...startTimeRules, retryMs: durationRule }),

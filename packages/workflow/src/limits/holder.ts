@@ -4,11 +4,30 @@
 import { ask, type AskSpec, protocol, type Protocol } from '@actor/core';
 import type { WorkflowStore } from './pause-durability.ts';
 
+export interface SlotOfRun {
+  readonly turn: string;
+  readonly runId: string;
+  /** Set if the slot is stored in the run's history. */
+  readonly workflow?: string | undefined;
+}
+
+/** What one node knows about a pool. */
+export interface PoolReport {
+  /** The workflows that the node runs. */
+  readonly hosted: readonly string[];
+  /** The workflows that use the pool, if the node hosts the pool. */
+  readonly listed: readonly string[] | undefined;
+  readonly holders: readonly SlotOfRun[];
+  /** The sort keys of the steps that wait in the node's memory. */
+  readonly waiting: readonly string[];
+}
+
 type HolderMessages = {
   /** Receives the name of a limit, and returns the node's slots in the format of `encodeHeldSlots`. */
   readonly held: AskSpec<string, readonly string[]>;
   /** Returns the stores of the node's workflows, in the order of their registration. */
   readonly stores: AskSpec<void, readonly WorkflowStore[]>;
+  readonly pool: AskSpec<string, PoolReport>;
 };
 
 /**
@@ -18,7 +37,14 @@ type HolderMessages = {
 export const SlotHolder: Protocol<HolderMessages> = protocol('workflow-places', {
   held: ask<string, readonly string[]>(),
   stores: ask<void, readonly WorkflowStore[]>(),
+  pool: ask<string, PoolReport>(),
 });
+
+/** Lists the slots that count towards a pool which the node hosts, although the pool has not granted them. */
+export const OtherHolders: Protocol<{ readonly list: AskSpec<string, readonly SlotOfRun[]> }> = protocol(
+  'workflow-other-holders',
+  { list: ask<string, readonly SlotOfRun[]>() },
+);
 
 interface HeldSlots {
   /** The sort keys (`turn`) of the steps that hold a slot or have requested one. */

@@ -26,13 +26,25 @@ import { SlotHolder, decodeHeldSlots } from './holder.ts';
 import { SlotAllocator, type SlotRequest } from './slot-allocator.ts';
 import { OrderRetries } from './order-retries.ts';
 import { PauseSwitch } from './pause-switch.ts';
+import { poolPrefix, surveyPool } from './pool-slots.ts';
 import { queuePageSize, type QueuedRun } from './queue.ts';
+import type { QueueRead } from './tenant-queues.ts';
 
 /** The state of a limit at one moment. */
 export interface LimitStatus {
   readonly isPaused: boolean;
   /** The number of steps that hold a slot, because they are running or about to start. */
   readonly running: number;
+}
+
+/**
+ * Notifies the limit that a run was added to its queue, with the sort key `turn`. With the run's `id`, the limit needn't
+ * read the queue. Without `turn`, it means that a node has found queued runs of this workflow in the store.
+ */
+interface QueueNotice {
+  readonly workflow: string;
+  readonly turn?: string | undefined;
+  readonly id?: string | undefined;
 }
 
 type LimitMessages = {
@@ -46,11 +58,7 @@ type LimitMessages = {
   readonly take: AskSpec<SlotRequest, number | undefined>;
   readonly began: TellSpec<string>;
   readonly give: TellSpec<string>;
-  /**
-   * Notifies the limit that a run was added to its queue, with the sort key `turn`. Without `turn`, it means
-   * that a node has found queued runs of this workflow in the store.
-   */
-  readonly queued: TellSpec<{ readonly workflow: string; readonly turn?: string | undefined }>;
+  readonly queued: TellSpec<QueueNotice>;
 };
 
 export const LimitProtocol: Protocol<LimitMessages> = protocol('workflow-limit', {
@@ -60,10 +68,11 @@ export const LimitProtocol: Protocol<LimitMessages> = protocol('workflow-limit',
   take: ask<SlotRequest, number | undefined>(),
   began: tell<string>(),
   give: tell<string>(),
-  queued: tell<{ readonly workflow: string; readonly turn?: string | undefined }>(),
+  queued: tell<QueueNotice>(),
 });
 
 const auditIntervalMs = 2_000;
+const storedAuditTimeoutMs = 5_000;
 /**
  * How long after offering a slot to a queued step the limit checks on that step. If the step still can't
  * start because its node is running the maximum number of steps (`stepsMax`), the slot goes to another step.
@@ -118,7 +127,7 @@ class LimitDriver {
   async #readFirstPages(workflows: ReadonlySet<string>): Promise<void> {
     for (const workflow of workflows) this.markQueueUnreadIfStale(workflow);
     for (let left = workflows.size; left > 0; left -= 1) {
-      const read = this.allocator.queue.beginNextPageRead();
+      const read = this.allocator.queue.beginRead('');
       if (read !== undefined) await this.#readQueue(read);
     }
     this.runAllocator();
@@ -165,9 +174,8 @@ class LimitDriver {
   }
 
   /**
-   * Stashes the slot request of a parked step. A step is parked if it lost its slot because its node was
-   * already running the maximum number of steps (`stepsMax`). The request is handled again when a parked step
-   * gets a slot, or after the limit's next periodic check of the nodes.
+   * Stashes the slot request of a parked step: see parked-steps.ts. The request is handled again when a parked step gets
+   * a slot, or after the limit's next periodic check of the nodes.
    */
   stashParkedRequest(): void {
     this.#hasParkedRequests = true;
@@ -231,6 +239,7 @@ class LimitDriver {
       Promise.all([...nodes].map((node) => this.#auditNode(node))),
       this.#pauseSwitch.loadOrWarn(),
     ]);
+    if (this.#isPool) answers.push(await this.#auditStoredSlots());
     allocator.haveAllNodesReportedSlots ||= members.length > 0 && !answers.includes(false);
     this.#isAuditScheduled = false;
     // Handle the stashed slot requests again. This removes the requests whose callers have timed out, which
@@ -252,8 +261,29 @@ class LimitDriver {
       if (!isMissingActorError(error)) return false;
     }
     const { held, waiting } = decodeHeldSlots(report);
+    // A node stops reporting a slot of a pool once the slot is stored.
+    if (this.#isPool && this.allocator.hasUnreportedSlot(node, held) && !(await this.#auditStoredSlots()))
+      return false;
     answer(held, this.nowMs, waiting);
     return true;
+  }
+
+  get #isPool(): boolean {
+    return this.#name.startsWith(poolPrefix);
+  }
+
+  /** Reads which slots of a pool are stored with their runs. Returns false if that fails. */
+  async #auditStoredSlots(): Promise<boolean> {
+    const answer = this.allocator.beginStoredAudit();
+    const survey = await surveyPool(this.#cluster, this.#name, { timeoutMs: storedAuditTimeoutMs }).catch(
+      (error: unknown) =>
+        this.#ctx.log.debug({ err: error }, 'failed to read the stored slots of a fair queue'),
+    );
+    answer(
+      survey?.stored.map(({ turn }) => turn),
+      this.nowMs,
+    );
+    return survey !== undefined;
   }
 
   #scheduleInvitationAudit(): void {
@@ -292,11 +322,12 @@ class LimitDriver {
     this.#scheduleInvitationAudit();
   }
 
-  async #readQueue({ workflow, from }: { readonly workflow: string; readonly from: string }): Promise<void> {
+  async #readQueue(read: QueueRead): Promise<void> {
+    const { workflow, from, before } = read;
     let page: readonly QueuedRun[] = [];
     try {
       const runs = WorkflowDirectory.of(this.#cluster).getWorkflowRuns(workflow);
-      const where = { limit: this.#name, turn: { from } };
+      const where = { limit: this.#name, turn: before === undefined ? { from } : { from, before } };
       // `allowIncomplete` keeps the query from failing if the store holds states that were stored
       // without their ids. Such states may belong to any entity type, and must not block this queue.
       const query = { where, limit: queuePageSize, allowIncomplete: true };
@@ -306,7 +337,7 @@ class LimitDriver {
       this.#queueReadAtMs.delete(workflow);
       this.#ctx.log.debug({ err: error, workflow }, 'failed to read the queue of a limit from the store');
     }
-    this.allocator.queue.addPage(page);
+    this.allocator.queue.addPage(read, page);
   }
 }
 
@@ -328,9 +359,11 @@ export function limitActor(cluster: ClusterManager): Actor<LimitMessages, { driv
       pause: handler((driver, _: void) => driver.setPaused(true)),
       resume: handler((driver, _: void) => driver.setPaused(false)),
       status: handler((driver, _: void) => driver.status()),
-      take: handler((driver, take: SlotRequest) => {
+      take({ state }, take) {
+        const driver = state.driver as LimitDriver;
         const { allocator, nowMs } = driver;
         const { grantedCount } = allocator;
+        const wasParked = take.waitsInMemory === true && allocator.isParked(take.turn);
         const fromMs = allocator.acquire(take, nowMs);
         // Other steps may be waiting in memory for a slot. Handle their requests again in two cases:
         // - The number of used slots has dropped. A restarted limit assumes that every step which a node
@@ -341,20 +374,21 @@ export function limitActor(cluster: ClusterManager): Actor<LimitMessages, { driv
         if (allocator.grantedCount < grantedCount || fromMs === undefined) driver.notifyWaitList();
         if (fromMs === 'soon') driver.stashOnWaitList();
         if (fromMs === 'parked') driver.stashParkedRequest();
+        // Every slot that a parked step gets causes the requests of all others to be handled again.
+        if (!wasParked) driver.runAllocator();
         return typeof fromMs === 'number' ? Math.max(0, fromMs - nowMs) : undefined;
-      }),
+      },
       began: handler(({ allocator, nowMs }, turn: string) => allocator.markStarted(turn, nowMs)),
       give: handler((driver, turn: string) => {
         driver.allocator.waitList.remove(turn);
         driver.allocator.release(turn, driver.nowMs);
         driver.notifyWaitList();
       }),
-      queued: handler(
-        (driver, { workflow, turn }: { readonly workflow: string; readonly turn?: string | undefined }) =>
-          turn === undefined
-            ? driver.markQueueUnreadIfStale(workflow)
-            : driver.allocator.queue.markUnread(workflow, turn),
-      ),
+      queued: handler((driver, { workflow, turn, id }: QueueNotice) => {
+        if (turn === undefined) driver.markQueueUnreadIfStale(workflow);
+        else if (id === undefined) driver.allocator.queue.markUnread(workflow, turn);
+        else driver.allocator.queue.add({ workflow, turn, id });
+      }),
     },
   });
 }

@@ -1,22 +1,29 @@
-// Tracks the parked steps of a concurrency or rate limit. A step is parked if the limit has offered it a
-// slot, but its node is already running the maximum number of steps (`stepsMax`).
+// Tracks the steps that wait for a limit in memory, without a slot. A step is parked if the limit has offered it a slot,
+// but it lacks another permit, such as its node's (`stepsMax`).
 //
-// A parked step gives up its slot, so that other workflows can use it. Once its node has room for it, the
-// step is "ready" and gets the next free slot. Sending it back to the queue instead could starve it: each
-// time it was offered a slot, its node might be full again.
+// A parked step gives up its slot, so that others can use it. Once it has its other permits, the step is "ready" and gets
+// its tenant's next slot. Sending it back to the queue instead could starve it: each time it was offered a slot, it might
+// lack the other permit again. A step that asks to wait in memory is ready from the start.
 
-interface ParkedStep {
+import { tenantOfTurn } from './turn.ts';
+
+export interface ParkedStep {
   readonly turn: string;
   readonly node: string;
-  /** The step's workflow. Undefined if the slot was offered before the limit's entity moved to this node. */
+  /** The step's workflow, if this limit has taken the step from its queue. */
   readonly workflow: string | undefined;
+}
+
+interface TenantSteps {
+  readonly all: Set<ParkedStep>;
+  /** In the order in which they became ready. */
+  readonly ready: Set<ParkedStep>;
+  readonly countByWorkflow: Map<string, number>;
 }
 
 export class ParkedSteps {
   readonly #steps = new Map<string, ParkedStep>();
-  /** The parked steps that their nodes can now run, in the order in which they became ready. */
-  readonly #readySteps = new Set<ParkedStep>();
-  readonly #countByWorkflow = new Map<string, number>();
+  readonly #stepsByTenant = new Map<string, TenantSteps>();
 
   get isEmpty(): boolean {
     return this.#steps.size === 0;
@@ -26,8 +33,8 @@ export class ParkedSteps {
     return [...this.#steps.values()].map(({ node }) => node);
   }
 
-  get firstReadyStep(): ParkedStep | undefined {
-    return this.#readySteps.values().next().value;
+  firstReadyStep(tenant: string): ParkedStep | undefined {
+    return this.#stepsByTenant.get(tenant)?.ready.values().next().value;
   }
 
   has(turn: string): boolean {
@@ -40,38 +47,50 @@ export class ParkedSteps {
   }
 
   /**
-   * Returns the workflows that have at least `max` parked steps. The limit offers no slots to their queued
-   * runs, because those steps would only be parked too.
+   * Returns the workflows in which the tenant has at least `max` parked steps. The limit offers no slots to the tenant's
+   * queued runs of those, because their steps would only be parked too.
    */
-  findSaturatedWorkflows(max: number): ReadonlySet<string> {
-    return new Set([...this.#countByWorkflow].flatMap(([workflow, count]) => (count >= max ? workflow : [])));
+  findSaturatedWorkflows(tenant: string, max: number): ReadonlySet<string> {
+    const counts = this.#stepsByTenant.get(tenant)?.countByWorkflow ?? [];
+    return new Set([...counts].flatMap(([workflow, count]) => (count >= max ? workflow : [])));
   }
 
-  add(turn: string, node: string, workflow: string | undefined): void {
-    this.remove(turn);
-    this.#steps.set(turn, { turn, node, workflow });
-    this.#adjustCount(workflow, 1);
+  add(step: ParkedStep): void {
+    this.remove(step.turn);
+    const tenant = tenantOfTurn(step.turn);
+    const own = this.#stepsByTenant.get(tenant) ?? {
+      all: new Set(),
+      ready: new Set(),
+      countByWorkflow: new Map(),
+    };
+    this.#stepsByTenant.set(tenant, own);
+    this.#steps.set(step.turn, step);
+    own.all.add(step);
+    adjustCount(own.countByWorkflow, step.workflow, 1);
   }
 
   /** Marks a parked step as ready for a slot. Returns false if the step is not parked. */
   markReady(turn: string): boolean {
     const step = this.#steps.get(turn);
-    if (step !== undefined) this.#readySteps.add(step);
+    if (step !== undefined) this.#stepsByTenant.get(tenantOfTurn(turn))?.ready.add(step);
     return step !== undefined;
   }
 
   remove(turn: string): void {
-    const step = this.#steps.get(turn);
-    if (step === undefined) return;
+    const [step, own] = [this.#steps.get(turn), this.#stepsByTenant.get(tenantOfTurn(turn))];
+    if (step === undefined || own === undefined) return;
     this.#steps.delete(turn);
-    this.#readySteps.delete(step);
-    this.#adjustCount(step.workflow, -1);
+    own.all.delete(step);
+    own.ready.delete(step);
+    adjustCount(own.countByWorkflow, step.workflow, -1);
+    if (own.all.size === 0) this.#stepsByTenant.delete(tenantOfTurn(turn));
   }
+}
 
-  #adjustCount(workflow: string | undefined, change: number): void {
-    if (workflow === undefined) return;
-    const count = (this.#countByWorkflow.get(workflow) ?? 0) + change;
-    if (count === 0) this.#countByWorkflow.delete(workflow);
-    else this.#countByWorkflow.set(workflow, count);
-  }
+/** Changes the count of a key, and removes the key at zero. */
+export function adjustCount(counts: Map<string, number>, key: string | undefined, change: number): void {
+  if (key === undefined) return;
+  const count = (counts.get(key) ?? 0) + change;
+  if (count === 0) counts.delete(key);
+  else counts.set(key, count);
 }

@@ -1,4 +1,4 @@
-// An in-memory cache of the first runs in the queue of one limit. The full queue exists only in the store, as
+// An in-memory cache of one tenant's first runs in the queue of a limit. The full queue exists only in the store, as
 // the index rows of the queued runs. For each workflow, the cache also tracks the sort key from which the
 // store may have rows that have not been read yet.
 
@@ -30,6 +30,10 @@ export class QueueHead {
       this.#readCursorByWorkflow.size === 0 &&
       this.#pendingRead === undefined
     );
+  }
+
+  get isReading(): boolean {
+    return this.#pendingRead !== undefined;
   }
 
   /**
@@ -83,8 +87,8 @@ export class QueueHead {
     this.#insert(page);
   }
 
-  /** Returns a run that `shift` has removed to its position. */
-  putBack(run: QueuedRun): void {
+  /** Inserts a run at its position. */
+  add(run: QueuedRun): void {
     // The copy lets the allocator tell the next offer to this run from the previous one.
     this.#insert([{ ...run }]);
   }

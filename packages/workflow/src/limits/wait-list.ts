@@ -2,6 +2,8 @@
 // saves the two writes that joining the limit's queue in the store would cost. When one step has waited too
 // long, all waiting steps move to that queue together, which keeps them in order.
 
+import { orderOfTurn } from './turn.ts';
+
 /**
  * How long a step may wait in memory for a slot. After a wait has expired, the list also accepts no steps for
  * this long.
@@ -29,7 +31,7 @@ export class WaitList {
     this.closeIfExpired(nowMs);
     if (nowMs < this.#closedUntilMs) return undefined;
     if (this.#expiryMsBySortKey.has(turn)) return this.#sortKeys.indexOf(turn);
-    const rank = this.#sortKeys.findLastIndex((other) => other < turn) + 1;
+    const rank = this.#sortKeys.findLastIndex((other) => orderOfTurn(other) < orderOfTurn(turn)) + 1;
     this.#sortKeys.splice(rank, 0, turn);
     this.#expiryMsBySortKey.set(turn, nowMs + waitMaxMs);
     return rank;

@@ -32,6 +32,8 @@ export async function dryRun(options: DryRunOptions): Promise<Replay> {
   const services: RunServices = {
     values,
     isInStep: () => false,
+    holdContext: runtime.asyncContext(),
+    mayUsePools: true,
     readView: never,
     startChild: never,
     cancelChild: never,

@@ -1,12 +1,14 @@
 // The services and options that a node supplies for one round of a run.
 
 import type { Protocol, RunTags } from '@actor/core';
+import type { AsyncContext } from '@actor/core/plugin';
 import type { RunStatus } from '../contract/status.ts';
 import type { Workflow } from '../contract/workflow.ts';
 import type { HistoryBounds } from '../history/bounds.ts';
 import type { Call } from '../history/calls.ts';
 import type { ParentRunAddress, WorkflowRunRound } from '../history/history.ts';
 import type { ValueCodec } from '../history/values.ts';
+import type { HoldScope } from './holds.ts';
 
 export interface Child {
   readonly workflow: string;
@@ -22,6 +24,10 @@ export interface RunServices {
    * that the step must belong to.
    */
   isInStep(token: string): boolean;
+  /** The holds inside which the calling code of a workflow function runs. */
+  readonly holdContext: AsyncContext<HoldScope>;
+  /** False while the previous release must be able to replay every run. */
+  readonly mayUsePools: boolean;
   /** Reads the view `method` of an entity once, with the parameters in `payload`. */
   readView(protocol: Protocol, read: Call, signal: AbortSignal): Promise<unknown>;
   startChild(

@@ -23,14 +23,16 @@ export async function offerSlotToRun(
 ): Promise<string | undefined> {
   const { slots, runtime } = runner.host.node;
   const { history } = runner.journal;
-  const isQueued = history.summary.turn === turn;
-  runner.recordSlotOffer(turn);
+  const isQueued = ({ summary } = runner.journal.history): boolean =>
+    summary.turn === turn && summary.limit === limit;
+  const wasQueued = isQueued();
+  if (wasQueued) runner.recordSlotOffer(turn);
   await runner.flush();
   const isReplaying = (): boolean =>
     runner.status().state === 'running' &&
     runner.status().step === undefined &&
     Object.values(history.waits).some((wait) => wait.turn === turn);
-  for (let waitedMs = 0; isQueued && waitedMs < replayMaxMs;) {
+  for (let waitedMs = 0; wasQueued && waitedMs < replayMaxMs;) {
     if (slots.findSlotHolderNodeId(limit, turn) !== undefined || !isReplaying()) break;
     const pauseMs = Math.min(250, 5 + waitedMs / 2);
     await pause(runtime, pauseMs);
@@ -38,7 +40,7 @@ export async function offerSlotToRun(
     waitedMs += pauseMs;
   }
   const node = slots.findSlotHolderNodeId(limit, turn);
-  if (node !== undefined || runner.journal.history.summary.turn !== turn) return node;
+  if (node !== undefined || !isQueued()) return node;
   const message =
     "The run is queued for a concurrency or rate limit, but can't start its step yet. Retry later.";
   const refusal = { protocol: runner.host.workflow.protocol.name, name: 'ACTOR_SHARD_MOVING' };

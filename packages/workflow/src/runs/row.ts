@@ -1,5 +1,5 @@
 // The index row of a workflow run, which queries read without loading the run. The rows whose `limit` is set
-// make up the queue of that limit. A running run's row stays the same from one step to the next, so storing a
+// make up the queue of that limit, except that a run which holds slots lists those instead. A running run's row stays the same from one step to the next, so storing a
 // step's result doesn't update any index.
 //
 // The same holds from one call to the next, because the row names a call only once the run's reminder has fired during
@@ -10,14 +10,18 @@
 /* oxlint-disable no-restricted-globals -- dates are values here, and no clock is read */
 
 import type { IndexOptions } from '@actor/cluster';
+import { hasEnded } from '../history/history.ts';
 import { readHistory, type StoredHistory } from '../history/stored-history.ts';
 import { truncate } from '../history/values.ts';
+import { encodeStoredSlots, poolPrefix } from '../limits/pool-slots.ts';
 import type { RunFields } from '../contract/status.ts';
 
 export const runIndex: IndexOptions<StoredHistory, RunFields> = {
   fields(stored) {
-    const { summary, sinceMs, wakeMs, first, round, schedule } = readHistory(stored);
-    const { state, step, isRecentCall, error, dueMs, limit, turn } = summary;
+    const { summary, sinceMs, wakeMs, first, round, schedule, holds = [] } = readHistory(stored);
+    const { state, step, isRecentCall, error, dueMs } = summary;
+    const isHolding = holds.length > 0 && !hasEnded(summary);
+    const { limit, turn } = isHolding ? { limit: poolPrefix, turn: encodeStoredSlots(holds) } : summary;
     return {
       state,
       since: new Date(sinceMs),

@@ -2,6 +2,8 @@
 
 import type { Logger } from '@actor/core';
 import type { History } from '../history/history.ts';
+import type { SlotTicket } from '../limits/slot-ticket.ts';
+import type { SlotsByHold } from '../replay/holds.ts';
 import type { WorkflowHost } from '../worker/workflow-node.ts';
 import type { OpenCalls } from './open-calls.ts';
 
@@ -12,6 +14,8 @@ export interface StepOwner {
   readonly journal: { readonly history: History };
   readonly log: Logger;
   readonly openCalls: OpenCalls;
+  /** A run in a batch has none, because it leaves the batch for a step that needs a slot. */
+  readonly heldSlots?: SlotsByHold & { add(holdId: string, ticket: SlotTicket): void };
   /**
    * False while the node has no lease, in which case another node may own the run, and just before a reload.
    */

@@ -12,10 +12,16 @@ export interface Permit {
   release(): void;
 }
 
+interface Waiters {
+  /** The callbacks that admit them, in order of arrival. */
+  readonly admits: Set<() => void>;
+  readonly holderMax: number;
+}
+
 export class PrioritySemaphore {
   readonly permitsMax: number;
-  /** The callbacks that admit the waiters, by priority and holder, in order of arrival. Empty entries are removed. */
-  readonly #queues = new Map<number, Map<string, Set<() => void>>>();
+  /** The waiters, by priority and holder. Empty entries are removed. */
+  readonly #queues = new Map<number, Map<string, Waiters>>();
   readonly #heldCountByHolder = new Map<string, number>();
   #heldCount = 0;
   #waitingCount = 0;
@@ -39,9 +45,12 @@ export class PrioritySemaphore {
     return this.#admittedCount;
   }
 
-  /** @param holder - identifies the requests that share a turn, such as the steps of one run */
-  acquire(priority = 0, holder = ''): Permit {
-    let isHeld = this.#heldCount < this.permitsMax;
+  /**
+   * @param holder - identifies the requests that share a turn, such as the steps of one run or of one tenant
+   * @param holderMax - the maximum number of permits that the holder may have
+   */
+  acquire(priority = 0, holder = '', holderMax: number = Infinity): Permit {
+    let isHeld = this.#heldCount < this.permitsMax && (this.#heldCountByHolder.get(holder) ?? 0) < holderMax;
     let notify = (): void => {};
     const granted = isHeld ? undefined : new Promise<void>((resolve) => (notify = resolve));
     const admit = (): void => {
@@ -52,8 +61,9 @@ export class PrioritySemaphore {
     };
     if (isHeld) admit();
     else {
-      const holders = this.#queues.get(priority) ?? new Map<string, Set<() => void>>();
-      this.#queues.set(priority, holders.set(holder, (holders.get(holder) ?? new Set()).add(admit)));
+      const holders = this.#queues.get(priority) ?? new Map<string, Waiters>();
+      const admits = (holders.get(holder)?.admits ?? new Set()).add(admit);
+      this.#queues.set(priority, holders.set(holder, { admits, holderMax }));
       this.#waitingCount += 1;
     }
     const release = (): void => {
@@ -75,34 +85,33 @@ export class PrioritySemaphore {
   }
 
   #admitNext(): void {
-    const priority = Math.max(...this.#queues.keys());
-    const holders = this.#queues.get(priority);
-    if (holders === undefined) return;
-    const holder = this.#findHolderWithFewest(holders.keys());
-    const waiters = holders.get(holder) ?? new Set();
-    const [admit] = waiters;
-    if (admit === undefined) return;
-    // Move the holder behind the others.
-    holders.delete(holder);
-    holders.set(holder, waiters);
-    this.#removeWaiter(priority, holder, admit);
-    admit();
+    if (this.#waitingCount === 0) return;
+    for (const [priority, holders] of [...this.#queues].sort(([a], [b]) => (a < b ? 1 : -1))) {
+      const [holder = '', waiters] = this.#findHolderWithFewest(holders) ?? [];
+      const [admit] = waiters?.admits ?? [];
+      if (waiters === undefined || admit === undefined) continue;
+      // Move the holder behind the others.
+      holders.delete(holder);
+      holders.set(holder, waiters);
+      this.#removeWaiter(priority, holder, admit);
+      return admit();
+    }
   }
 
   /** At most `permitsMax` holders have a permit, so the search ends early however many are waiting. */
-  #findHolderWithFewest(holders: Iterable<string>): string {
-    let [found, fewest] = ['', Infinity];
-    for (const holder of holders) {
-      const count = this.#heldCountByHolder.get(holder) ?? 0;
-      if (count === 0) return holder;
-      if (count < fewest) [found, fewest] = [holder, count];
+  #findHolderWithFewest(holders: ReadonlyMap<string, Waiters>): [string, Waiters] | undefined {
+    let [found, fewest]: [[string, Waiters] | undefined, number] = [undefined, Infinity];
+    for (const entry of holders) {
+      const count = this.#heldCountByHolder.get(entry[0]) ?? 0;
+      if (count === 0) return entry;
+      if (count < Math.min(fewest, entry[1].holderMax)) [found, fewest] = [entry, count];
     }
     return found;
   }
 
   #removeWaiter(priority: number, holder: string, admit: () => void): void {
     const holders = this.#queues.get(priority);
-    const waiters = holders?.get(holder);
+    const waiters = holders?.get(holder)?.admits;
     if (holders === undefined || waiters?.delete(admit) !== true) return;
     this.#waitingCount -= 1;
     if (waiters.size === 0) holders.delete(holder);

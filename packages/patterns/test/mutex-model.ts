@@ -1,22 +1,22 @@
-// A random workload for `fairQueue` or `mutex`, and the model that its runs must match. Two tenants have a backlog, and a
+// A random workload for `mutex`, and the model that its runs must match. Two keys have a backlog, and a
 // third starts one run at a time.
 import type { ClusterManager } from '@actor/cluster';
 import { ask, protocol } from '@actor/core';
 import type { RandomStream } from '@actor/core/testkit';
 import { workflow, workflows } from '@actor/workflow';
 import { expect } from 'vitest';
-import { fairQueue, mutex } from '../src/index.ts';
+import { mutex } from '../src/index.ts';
 import type { Faults } from './faults.ts';
 import { fewShards, retryStuckRuns, WorkLog } from './work-log.ts';
 
 const styles = ['plain', 'plain', 'plain', 'catch', 'race'] as const;
 type Input = { key: string; style: (typeof styles)[number] };
 
-export function semaphoreModel(kind: 'fair' | 'mutex', random: RandomStream) {
-  const Job = protocol(`${kind}-job`, { run: ask<Input>() });
-  const [atOnce, perTenant, backlog] = kind === 'fair' ? [3, 2, 9] : [Infinity, 1, 4];
-  const Slots =
-    kind === 'fair' ? fairQueue(kind, { workflows: [Job], atOnce }) : mutex(kind, { workflows: [Job] });
+const backlog = 4;
+
+export function mutexModel(random: RandomStream) {
+  const Job = protocol('mutex-job', { run: ask<Input>() });
+  const Slots = mutex('mutex', { workflows: [Job] });
   const log = new WorkLog<Input>(random);
   /** For each run, the times between which its request has reached the queue. */
   const requests = new Map<string, { fromMs: number; toMs: number }>();
@@ -67,34 +67,28 @@ export function semaphoreModel(kind: 'fair' | 'mutex', random: RandomStream) {
     ).toEqual([]);
   }
 
-  /** While this tenant waits, only the holders may enter, and one more run of each other tenant. */
-  async function checkFairness(sim: Sim): Promise<void> {
+  async function checkFreeLock(sim: Sim): Promise<void> {
     await sim.sleep(2_000);
     for (const id of ['light-1', 'light-2']) {
       await sim.call((app) => app.runs.get(id).start({ key: 'light', style: 'plain' }));
-      let enteredBefore: number | undefined;
       await sim.until(async () => {
-        const entered = log.spans().length;
-        if ((await statusOf(sim, 'light')).waiting === 0) return hasEntered(id);
-        expect(kind, 'a free lock has no queue').toBe('fair');
-        enteredBefore ??= log.spans().length;
-        expect(entered - enteredBefore, 'a backlog does not overtake').toBeLessThanOrEqual(atOnce + 2);
-        return false;
+        expect((await statusOf(sim, 'light')).waiting, 'a free lock has no queue').toBe(0);
+        return hasEntered(id);
       });
       await awaitEnd(sim, id);
     }
   }
 
   async function run(sim: Sim): Promise<void> {
-    await Promise.all([addBacklog(sim, 'a'), addBacklog(sim, 'b'), checkFairness(sim)]);
+    await Promise.all([addBacklog(sim, 'a'), addBacklog(sim, 'b'), checkFreeLock(sim)]);
     const spans = log.spans();
     for (const [position, { key, first, runId }] of spans.entries()) {
       const earlier = spans.slice(0, position);
       const inside = earlier.filter(({ lastInside }) => lastInside > first);
-      expect(inside.length, 'the total limit').toBeLessThan(atOnce);
-      expect(inside.filter((one) => one.key === key).length, 'the limit of a key').toBeLessThan(perTenant);
-      // With several slots, runs can enter in another order than that of their grants.
-      if (kind === 'fair') continue;
+      expect(
+        inside.filter((one) => one.key === key),
+        'a lock has one holder',
+      ).toEqual([]);
       const askedMs = earlier
         .filter((one) => one.key === key)
         .map((one) => requests.get(one.runId)?.fromMs ?? 0);
