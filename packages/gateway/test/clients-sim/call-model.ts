@@ -8,6 +8,8 @@ interface Call {
   readonly kind: 'ask' | 'tell' | 'reliable tell';
   /** The user who was signed in when the page opened. */
   readonly user: string;
+  /** True if the user's login must have ended before the call was made. */
+  readonly isForbidden?: boolean;
   readonly deadlineMs: number;
   runs: number;
   result?: 'done' | 'not run' | 'unknown';
@@ -26,7 +28,12 @@ export class CallModel {
   }
 
   /** Records the call, makes it with `send`, and records how it ends. */
-  make(id: string, call: Pick<Call, 'kind' | 'user'>, timeoutMs: number, send: () => unknown): void {
+  make(
+    id: string,
+    call: Pick<Call, 'kind' | 'user' | 'isForbidden'>,
+    timeoutMs: number,
+    send: () => unknown,
+  ): void {
     const made: Call = { ...call, deadlineMs: this.#simulation.nowMs + timeoutMs, runs: 0 };
     this.#calls.set(id, made);
     const sent = send();
@@ -57,6 +64,7 @@ export class CallModel {
   ran({ id, amount }: Payment, subjects: readonly unknown[]): void {
     const call = this.#calls.get(id) as Call;
     call.runs += 1;
+    if (call.isForbidden === true) this.#fail(`revocation: ${id} ran after its token was revoked`);
     if (subjects.some((subject) => subject !== call.user))
       this.#fail(`user: the ${call.kind} ${id} of ${call.user} ran as ${subjects.join(' and ')}`);
     if (amount !== oneEuroInCents) this.#fail(`schema: one euro arrived as ${amount} cents in ${id}`);

@@ -1,9 +1,11 @@
 // Creates the gateway of a simulated node, and checks that the gateways hold nothing once their clients have left.
 import type { Credentials, User } from '@actor/core';
+import { pause } from '@actor/core/plugin';
 import type { Simulation } from '@actor/core/testkit';
 import type { SimulatedProcess } from '@actor/testkit';
 import type { GatewayOptions } from '../../src/options.ts';
 import { type Internet, SimulatedGateway } from '../internet.ts';
+import { type IdentityProvider, isStaff } from './identity-provider.ts';
 import { remainingAfter } from './violations.ts';
 
 const resumeMs = 8_000;
@@ -13,9 +15,12 @@ export function createGateway(
   { nodeId, runtime }: SimulatedProcess,
   simulation: Simulation,
   options?: Partial<GatewayOptions>,
+  provider?: IdentityProvider,
 ): SimulatedGateway {
-  const authenticate = ({ token, cookies }: Credentials): User | undefined => {
+  const authenticate = ({ token, cookies }: Credentials): Promise<User | undefined> | User | undefined => {
     const [subject = '', expiry] = (token ?? cookies['token'] ?? '').split(':');
+    if (provider !== undefined && isStaff(subject))
+      return provider.authenticate(subject, (ms) => pause(runtime, ms));
     if (expiry === undefined) return { subject };
     const leftMs = Number(expiry) - simulation.nowMs;
     // With this margin, a cached token is rejected during a renewal too, and not only in a hello.

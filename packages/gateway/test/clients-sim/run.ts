@@ -7,10 +7,12 @@ import { Internet } from '../internet.ts';
 import { Browser } from './browser.ts';
 import { CallModel } from './call-model.ts';
 import { findLeaks } from './gateways.ts';
+import { IdentityProvider, staff } from './identity-provider.ts';
 import { LogWriter } from './replicated-log.ts';
 import { faultsUntilMs, openMs, pausedMsOf, type Scenario, createScenario } from './scenario.ts';
 import { serve } from './server.ts';
 import type { Shared } from './shared.ts';
+import { StaffPage } from './staff-page.ts';
 import { TopicModel } from './topic-model.ts';
 import { remainingAfter, throwIfViolated } from './violations.ts';
 
@@ -37,6 +39,7 @@ export async function runSeed(seed: number): Promise<void> {
 class Run {
   readonly shared: Shared;
   readonly #browsers: Browser[] = [];
+  readonly #staffPages: StaffPage[] = [];
   readonly #writers: LogWriter[] = [];
 
   constructor(simulation: Simulation, scenario: Scenario) {
@@ -45,12 +48,14 @@ class Run {
       scenario,
       internet: new Internet(simulation),
       calls: new CallModel(simulation),
+      provider: new IdentityProvider(simulation, scenario),
       topics: new TopicModel(simulation, pausedMsOf(scenario.faults)),
       processes: new Set<SimulatedProcess>(),
       quietFromMs: simulation.random('quiet').between(openMs + 2_000, faultsUntilMs + 1_000),
     });
     simulation.after(openMs, () => {
       this.#browsers.push(new Browser(shared, ['ada', 'bob']), new Browser(shared, ['cy', 'ada']));
+      this.#staffPages.push(...staff.map((user) => new StaffPage(shared, user)));
       if (scenario.hasRaft) this.#writers.push(new LogWriter(shared, 'dan'), new LogWriter(shared, 'eve'));
       this.#disturb();
     });
@@ -58,7 +63,7 @@ class Run {
 
   async check({ cluster }: CalmCluster): Promise<void> {
     const { simulation, scenario, internet, calls, topics } = this.shared;
-    const pages = this.#browsers.flatMap((browser) => browser.pages);
+    const pages = [...this.#browsers.flatMap((browser) => browser.pages), ...this.#staffPages];
     for (const page of pages) page.probe();
     const violations = await remainingAfter(simulation, settleMs, async () => [
       ...calls.violations(),

@@ -3,6 +3,7 @@ import { actor, type Member, type Topic, type User } from '@actor/core';
 import type { SimulatedProcess } from '@actor/testkit';
 import { Account, oneEuro, type Price, quietTopic, topics } from './contract.ts';
 import { createGateway } from './gateways.ts';
+import { hasRole, recheckMs, staffTopic } from './identity-provider.ts';
 import { exposeLog } from './replicated-log.ts';
 import { openMs, workUntilMs } from './scenario.ts';
 import type { Shared } from './shared.ts';
@@ -12,13 +13,14 @@ const statementEveryMs = 1_500;
 export async function serve(process: SimulatedProcess, shared: Shared): Promise<void> {
   const { cluster, nodeId, runtime } = process;
   const { simulation, scenario, internet } = shared;
-  const web = createGateway(process, simulation);
+  const web = createGateway(process, simulation, { recheckMs }, shared.provider);
   const accounts = cluster.entities(createAccount(process, shared), { shards: 4 });
   web.exposures.add(Account, {
     messages: ['pay', 'tip', 'statements'],
     to: ({ user }: { user: User }) => accounts.get(user.subject),
   });
   for (const topic of topics) web.exposures.add(topic, { allow: () => true });
+  web.exposures.add(staffTopic, { allow: ({ user }: { user: User }) => hasRole(user) });
   if (scenario.hasRaft) exposeLog(cluster, web);
   internet.gateways.set(nodeId, web);
   await Promise.all([cluster.open(web), process.started]);
@@ -62,6 +64,8 @@ function publish(
       shared.topics.published(topic.name, value, () => !isKnown && runtime.isDead);
       cluster.publish(topic, value);
     }
+    if (topic !== quietTopic && cluster.status() === 'running')
+      cluster.publish(staffTopic, shared.simulation.nowMs);
     runtime.after(random.exponential(700), () => next(n + 1));
   };
   next(1);

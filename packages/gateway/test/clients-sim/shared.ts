@@ -4,6 +4,7 @@ import type { Simulation } from '@actor/core/testkit';
 import type { SimulatedProcess } from '@actor/testkit';
 import type { Internet } from '../internet.ts';
 import type { CallModel } from './call-model.ts';
+import type { IdentityProvider } from './identity-provider.ts';
 import type { Scenario } from './scenario.ts';
 import type { TopicModel } from './topic-model.ts';
 
@@ -14,6 +15,7 @@ export interface Shared {
   /** The processes that have joined the cluster, including those that have died since. */
   readonly processes: Set<SimulatedProcess>;
   readonly calls: CallModel;
+  readonly provider: IdentityProvider;
   readonly topics: TopicModel;
   /** The time after which nothing is published on the quiet topic. */
   readonly quietFromMs: number;
