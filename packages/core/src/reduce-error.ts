@@ -3,7 +3,7 @@
 // fields to remove could never be complete.
 
 import { ActorError, isActorError } from './errors.ts';
-import { hasFieldsForCaller, isError, messageOf } from './thrown.ts';
+import { define, errorClassOf, hasFieldsForCaller, isError, messageOf } from './thrown.ts';
 
 /** The options of {@link reduceError}. @experimental */
 export interface ReduceOptions {
@@ -16,7 +16,6 @@ export interface ReduceOptions {
 /** How many errors the result has at most, including causes and the members of an `AggregateError`. */
 const errorsMax = 32;
 const textMaxChars = 32_000;
-const builtInErrors = [EvalError, RangeError, ReferenceError, SyntaxError, TypeError, URIError];
 
 const originals = new WeakMap<object, unknown>();
 
@@ -50,7 +49,7 @@ export function causeChain(thrown: unknown): unknown[] {
   return chain;
 }
 
-/** Reduces the errors in arrays and plain objects, at any depth. It copies only the containers that have one. */
+/** Reduces the errors in arrays, plain objects, maps and sets, at any depth. It copies only the containers that have one. */
 export function reduceErrorsIn(value: unknown): unknown {
   return new Reduction({}).reduceWithin(value);
 }
@@ -90,11 +89,17 @@ class Reduction {
 
   reduceWithin(value: unknown): unknown {
     if (isError(value)) return this.reduce(value);
-    if (!isContainer(value)) return value;
+    if (!isContainer(value) && !isCollection(value)) return value;
     const containers = (this.#containers ??= new Map<object, unknown>());
     if (containers.has(value)) return containers.get(value);
     // A cycle would lead from the copy back to the container that has the original error.
     containers.set(value, '[Circular]');
+    const result = isCollection(value) ? this.#reduceCollection(value) : this.#reduceFields(value);
+    containers.set(value, result);
+    return result;
+  }
+
+  #reduceFields(value: object): object {
     let result = value;
     for (const [key, part] of Object.entries(value)) {
       const reduced = this.reduceWithin(part);
@@ -102,8 +107,14 @@ class Reduction {
       if (result === value) result = Array.isArray(value) ? [...(value as unknown[])] : { ...value };
       define(result, key, reduced, true);
     }
-    containers.set(value, result);
     return result;
+  }
+
+  #reduceCollection(value: Iterable<unknown>): object {
+    const members = [...value];
+    const reduced = this.#reduceFields(members) as [unknown, unknown][];
+    if (reduced === members) return value;
+    return value instanceof Map ? new Map(reduced) : new Set(reduced);
   }
 
   #copy(thrown: object): Error {
@@ -149,7 +160,7 @@ class Reduction {
       // A getter has thrown, so the error keeps only the fixed fields.
     }
     if (name === 'AggregateError') return new AggregateError([], message);
-    return new (builtInErrors.find((one) => one.name === name) ?? Error)(message);
+    return new (errorClassOf(name))(message);
   }
 
   /** A string is a message too, so `messageOf` must be able to replace it. */
@@ -196,6 +207,9 @@ function omitted(): Error {
 
 const isObject = (value: unknown): value is object => Object(value) === value;
 
+const isCollection = (value: unknown): value is Iterable<unknown> & object =>
+  value instanceof Map || value instanceof Set;
+
 const isContainer = (value: unknown): value is object =>
   typeof value === 'object' &&
   value !== null &&
@@ -216,7 +230,3 @@ function readText(thrown: object, key: string): string | undefined {
 
 const shorten = (text: string, maxChars: number): string =>
   text.length <= maxChars ? text : `${text.slice(0, maxChars).replace(/\p{Surrogate}$/u, '')}…`;
-
-function define(target: object, key: PropertyKey, value: unknown, enumerable = false): void {
-  Object.defineProperty(target, key, { value, enumerable, writable: true, configurable: true });
-}

@@ -44,3 +44,14 @@ export function stackOf(thrown: unknown): string {
  * @experimental
  */
 export const hasFieldsForCaller: unique symbol = Symbol.for('@actor/error-fields');
+
+const builtInErrors = [EvalError, RangeError, ReferenceError, SyntaxError, TypeError, URIError];
+
+/** Returns the built-in class of errors that has this name, or `Error`. */
+export const errorClassOf = (name: string): ErrorConstructor =>
+  builtInErrors.find((one) => one.name === name) ?? Error;
+
+/** Defines a property, by default hidden like those of an error. Unlike an assignment, it accepts `__proto__`. */
+export function define(target: object, key: PropertyKey, value: unknown, enumerable = false): void {
+  Object.defineProperty(target, key, { value, enumerable, writable: true, configurable: true });
+}

@@ -1,7 +1,7 @@
 import { inspect } from 'node:util';
 import { actor, ActorError, ActorSystem, ask, type Logger, protocol, silentLogger, tell } from '@actor/core';
 import { steadyLogger } from '@actor/core/internal';
-import { causeChain, pluginHost, reduceError } from '@actor/core/plugin';
+import { causeChain, pluginHost, reduceError, toTaggedJson } from '@actor/core/plugin';
 import { afterEach, expect, test, vi } from 'vitest';
 
 afterEach(() => void vi.restoreAllMocks());
@@ -89,6 +89,28 @@ test('a logger gets reduced errors wherever they are in a line, and the other fi
   expect(everything(lines)).toMatch(/bound.*alone.*thrown.*nested/s);
   expect(everything(lines)).not.toContain('SECRET');
   expect((lines.at(-1) as unknown[])[0]).toBe(plain);
+});
+
+test('a logger gets reduced errors inside maps and sets', () => {
+  const lines: unknown[] = [];
+  const clean = new Map([['ids', new Set([7])]]);
+  const byHost = new Map<unknown, unknown>([['a', new Set([new HttpError('member')])]]);
+  byHost.set(new HttpError('key'), byHost);
+  steadyLogger(recordingLogger(lines)).warn({ byHost, clean }, 'failed');
+  expect(everything(lines)).toMatch(/Map.*Set.*member.*key/s);
+  expect(everything(lines)).not.toContain('SECRET');
+  expect((lines[0] as [{ clean: unknown }])[0].clean).toBe(clean);
+});
+
+test("an error inside a reply doesn't carry an object that a handler has thrown", async () => {
+  const system = new ActorSystem({ logger: silentLogger });
+  const Api = protocol('api', { call: ask() });
+  const thrown = { message: 'Status 500.', request: { authorization: 'SECRET' } };
+  const ref = system.spawn(actor(Api, { on: { call: () => Promise.reject(thrown as never) } }));
+  const stored = toTaggedJson(await Promise.allSettled([ref.ask.call()]));
+  expect(stored).toContain('Status 500.');
+  expect(stored).not.toContain('SECRET');
+  await system.stop();
 });
 
 test('a line that the logger would drop is not prepared', () => {

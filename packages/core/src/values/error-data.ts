@@ -4,7 +4,7 @@
 import { ActorError, isActorErrorCode, type RefusalName } from '../errors.ts';
 import { isRecord } from '../record.ts';
 import { PlainDataCopier } from './plain-data-copier.ts';
-import { isError, messageOf } from '../thrown.ts';
+import { define, errorClassOf, isError, messageOf } from '../thrown.ts';
 
 /**
  * The code, name and message of an error, which are safe to pass to any caller.
@@ -111,13 +111,6 @@ export function errorHead(error: unknown): ErrorHead {
   }
 }
 
-const builtInErrors: ReadonlyMap<unknown, ErrorConstructor> = new Map(
-  [Error, EvalError, RangeError, ReferenceError, SyntaxError, TypeError, URIError].map((one) => [
-    one.name,
-    one,
-  ]),
-);
-
 /**
  * Rebuilds an error from its serialized form, or returns undefined if the data is not one. Built-in error
  * classes and `ActorError` keep their class, and all others become `Error`.
@@ -139,13 +132,13 @@ export function errorFrom(data: unknown, causesLeft: number = causesMax): Error 
   const error =
     name === 'AggregateError'
       ? new AggregateError(errors, message, options)
-      : new (builtInErrors.get(name) ?? Error)(message, options);
+      : new (errorClassOf(name))(message, options);
   // A stack trace that points to this decoder would be useless.
-  defineNonEnumerableProperty(error, 'stack', `${name}: ${message}`);
-  if (error.name !== name) defineNonEnumerableProperty(error, 'name', name);
-  if (typeof code === 'string' || typeof code === 'number') defineEnumerableProperty(error, 'code', code);
+  define(error, 'stack', `${name}: ${message}`);
+  if (error.name !== name) define(error, 'name', name);
+  if (typeof code === 'string' || typeof code === 'number') define(error, 'code', code, true);
   for (const [key, value] of Object.entries(fields))
-    if (!reservedKeys.has(key)) defineEnumerableProperty(error, key, value);
+    if (!reservedKeys.has(key)) define(error, key, value, true);
   rebuiltErrors.add(error);
   return error;
 }
@@ -171,14 +164,4 @@ export function isRefusalName(value: unknown): value is RefusalName {
   if (!isRecord(value)) return false;
   const { protocol, name, actor } = value;
   return [protocol, name, actor ?? ''].every((text) => typeof text === 'string');
-}
-
-/** Defines an enumerable property. Unlike an assignment, this treats `__proto__` as an ordinary key. */
-const defineEnumerableProperty = (error: Error, key: string, value: unknown): void =>
-  defineErrorProperty(error, key, value, true);
-const defineNonEnumerableProperty = (error: Error, key: string, value: unknown): void =>
-  defineErrorProperty(error, key, value, false);
-
-function defineErrorProperty(error: Error, key: string, value: unknown, enumerable: boolean): void {
-  Object.defineProperty(error, key, { value, enumerable, writable: true, configurable: true });
 }

@@ -2,7 +2,7 @@
 
 import { ActorError, isActorError } from '../errors.ts';
 import { originalError, reduceError } from '../reduce-error.ts';
-import { hasFieldsForCaller } from '../thrown.ts';
+import { define, hasFieldsForCaller, isError } from '../thrown.ts';
 // oxlint-disable-next-line no-restricted-imports -- that file is a table of strings
 import { upgradeHint } from '../options/upgrade-steps.ts';
 import { type ErrorData, errorFields, errorFrom, isRebuilt } from './error-data.ts';
@@ -30,7 +30,10 @@ export function convertError(original: Error, walk: ValueWalk, depth: number): E
   if (enclosingErrors.has(original)) throw new ValueRejection('it contains itself');
   const error = keepsFields(original) ? original : reduceError(original, { isForCaller: true });
   const convert = (part: unknown): unknown => walk.convertOrOmit(part, depth);
-  const { cause, errors, name } = error as AggregateError;
+  const { errors, name } = error as AggregateError;
+  // The cause of the library's own error may be any object that a handler has thrown.
+  const isData = Object(error.cause) === error.cause && !isError(error.cause) && !isRebuilt(error);
+  const { cause } = isData ? reduceError(error) : error;
   const hasMembers = (error instanceof AggregateError || name === 'AggregateError') && Array.isArray(errors);
   const data = convert(errorFields(error)) as ErrorData | undefined;
   if (data === undefined) throw new ValueRejection('it nests too deeply');
@@ -49,11 +52,8 @@ export function convertError(original: Error, walk: ValueWalk, depth: number): E
  */
 export function errorFromParts({ data, cause, errors }: Omit<ErrorParts, 'original'>): Error {
   const error = errorFrom(data) ?? new Error(data.message);
-  // Like the constructor, define properties that are not enumerable.
-  const define = (key: string, value: unknown): unknown =>
-    Object.defineProperty(error, key, { value, writable: true, configurable: true, enumerable: false });
-  if (cause !== undefined) define('cause', cause);
-  if (error instanceof AggregateError && Array.isArray(errors)) define('errors', errors);
+  if (cause !== undefined) define(error, 'cause', cause);
+  if (error instanceof AggregateError && Array.isArray(errors)) define(error, 'errors', errors);
   return error;
 }
 
