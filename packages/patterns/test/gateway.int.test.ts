@@ -109,6 +109,42 @@ test("the exposed schema of a feed also removes the fields of a map's values and
   });
 });
 
+/** Stores one item under the first schema, and lets a client read it under the second. */
+async function readAfterChange(before: z.ZodType | undefined, value: unknown, after: z.ZodType) {
+  let old!: Feeds<unknown>;
+  const { client } = await start((cluster, storage, web) => {
+    // Without a schema, the feed stores and sends its items as the previous release does.
+    old = feed<unknown>('users', { schema: before }).host(cluster, storage);
+    web.expose(feed('users', { schema: after }), { messages: ['read'], to: ({ key }) => old.get(key) });
+  });
+  await old.get('7').ask.append(value);
+  for await (const item of client.ref<typeof Log>('users', '7').stream.read(undefined)) return item.value;
+  return undefined;
+}
+
+test.each<[string, z.ZodType, unknown]>([
+  ['an object', z.object({ nickname: z.string() }), { hash: 'SECRET' }],
+  ['an array', z.array(z.object({ nickname: z.string() }).nullable()), [null, { hash: 'SECRET' }]],
+  ['a record', z.record(z.string(), z.object({ nickname: z.string() })), { ada: { hash: 'SECRET' } }],
+])(
+  "a client doesn't get an item of the previous release with an undeclared field in %s",
+  (_, schema, value) =>
+    expect(readAfterChange(undefined, value, schema)).rejects.toMatchObject({
+      code: 'ACTOR_PAYLOAD_INVALID',
+    }),
+);
+
+test('a client gets an item of the previous release that a schema has transformed', async () => {
+  const schema = z.object({ tags: z.string().transform((text) => ({ text })) });
+  expect(await readAfterChange(undefined, { tags: { text: 'a' } }, schema)).toEqual({ tags: { text: 'a' } });
+});
+
+test('a client gets an item that a schema rejects only because time has passed', async () => {
+  const offerAt = (nowMs: number) => z.object({ until: z.date().refine((date) => date.getTime() > nowMs) });
+  const offer = { until: new Date(5_000) };
+  expect(await readAfterChange(offerAt(0), offer, offerAt(9_000))).toEqual(offer);
+});
+
 test('a client sees the length of a queue', async () => {
   const { queue, client } = await start();
   const [runId] = [await queue.add('a'), await queue.add('a')];
