@@ -62,7 +62,7 @@ export async function deleteAnswers(parts: Parts, { id, readState, log }: Entity
   await deleteEach(parts, id, new Set([...current, ...(await findAnswers(parts, id))]));
 }
 
-/** Deletes a chat and its answers, also if it no longer exists, or is on a node of the previous release. */
+/** Deletes a chat and its answers if it may be on a node of the previous release, which has no deletion hook. */
 export async function deleteChat(parts: Parts, id: string, options?: AskOptions): Promise<void> {
   const transcript = await live(parts.chats.get(id))
     .transcript()
