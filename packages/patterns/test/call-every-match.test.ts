@@ -114,6 +114,7 @@ test('a mistyped input names its cause, and changes nothing', () =>
         [{ payload: 32 }, /where: expected an object/],
         [{ where: { tenant: {} }, payload: 32 }, /where.tenant/],
         [{ where: { tenant: undefined }, payload: 32 }, /where.tenant/],
+        [{ where: { amps: { from: 1, before: undefined } }, payload: 32 }, /where.amps/],
         [{ where: { amps: { from: 1, to: 5 } }, payload: 32 }, /where.amps/],
         [{ where: {}, amps: 6, payload: 32 }, /amps: expected only/],
         [{ where: {}, payload: '32' }, /payload: .*number/],

@@ -46,7 +46,7 @@ function queryBy(random: RandomStream): FindQuery<OrderFields> {
   const pick = pickerOf(random);
   const [customer, status] = [pick(...customers), pick('open' as const, 'paid' as const)];
   const range = <T>(end: () => T) =>
-    pick<FieldRange<T>>({ from: end(), before: pick(end(), undefined) }, { from: undefined, before: end() });
+    pick<FieldRange<T>>({ from: end(), before: end() }, { from: end() }, { before: end() });
   const placedAt = range(() => new Date(random.below(9) - 3));
   const query = pick<FindQuery<OrderFields>>(
     { orderBy: 'id' },

@@ -67,7 +67,7 @@ export async function listRuns(
   const where = {
     ...(startedBy !== undefined && { startedBy }),
     ...(label !== undefined && { label }),
-    ...((from ?? before) !== undefined && { since: { from, before } }),
+    ...((from ?? before) !== undefined && { since: { ...(from && { from }), ...(before && { before }) } }),
   };
   const needsFields = (step ?? error ?? cause) !== undefined;
   const matches = ({ id, fields }: ListedRun): boolean =>

@@ -60,10 +60,10 @@ export type FieldName<F> = [keyof F] extends [never] ? string : keyof F & string
 /** The type of a field in a query result, where `undefined` has become `null`. */
 export type FieldValue<V> = V extends undefined ? null : V;
 
-/** A range of values of one type. `from` is inclusive, and `before` is exclusive. It needs at least one of them. */
+/** A range of values of one type. `from` is inclusive, and `before` is exclusive. It needs at least one, and neither may be undefined. */
 export type FieldRange<V> =
-  | { readonly from: V; readonly before?: V | undefined }
-  | { readonly from?: V | undefined; readonly before: V };
+  | { readonly from: V; readonly before?: V }
+  | { readonly from?: V; readonly before: V };
 
 /**
  * A filter with exact values for fields, and a range for at most one field. `undefined` matches `null`; omit
@@ -118,7 +118,7 @@ export interface FindQuery<F> extends CountQuery<F> {
    * @defaultValue all ids
    * @experimental
    */
-  readonly idPrefix?: string | undefined;
+  readonly idPrefix?: string;
 }
 
 /** An entity in a query result: its id and its indexed fields. */

@@ -3,7 +3,7 @@
 // page, and a checksum that ties it to the query.
 
 import { hash } from 'node:crypto';
-import type { ActorError } from '@actor/core';
+import type { ActorError, OptionIssue } from '@actor/core';
 import {
   type IndexValue,
   optionRules as rules,
@@ -86,6 +86,12 @@ const rangeOptions = new OptionTable<Bounds, keyof Bounds>(
   },
 );
 
+/** A condition that is undefined would match more entities, and its value is probably missing by mistake. */
+const issueIfUndefined = (conditions: object, name: string, path: string): readonly OptionIssue[] =>
+  name in conditions && Reflect.get(conditions, name) === undefined
+    ? [{ path, message: 'can’t be undefined', hint: `omit it to match any value; ${upgradeHint('ranges')}` }]
+    : [];
+
 const where: OptionRule = (given, show) => {
   if (!isRecord(given)) return `must be a plain object, not ${show(given)}`;
   const ranges = Object.keys(given).filter((name) => isRange(given[name]));
@@ -96,7 +102,9 @@ const where: OptionRule = (given, show) => {
         ? [{ path: `.${name}`, message: invalidValueMessage(value) }]
         : [];
     const issues = rangeOptions.issues(value).map((issue) => ({ ...issue, path: `.${name}.${issue.path}` }));
-    if (issues.length > 0 || (value['from'] ?? value['before']) !== undefined) return issues;
+    if (issues.length > 0) return issues;
+    if ((value['from'] ?? value['before']) !== undefined)
+      return ['from', 'before'].flatMap((bound) => issueIfUndefined(value, bound, `.${name}.${bound}`));
     const hint = `give it "from" or "before", or omit the field to match any value; ${upgradeHint('ranges')}`;
     return [{ path: `.${name}`, message: 'is a range without a bound', hint }];
   });
@@ -109,7 +117,7 @@ const findOptions: OptionTable<FindQuery<AnyFields>, 'orderBy' | 'after' | 'idPr
     descending: { rule: rules.flag, default: false },
     limit: { rule: rules.whole(1, pageSizeMax), default: 100 },
     after: { rule: rules.string },
-    idPrefix: { rule: rules.string },
+    idPrefix: { rule: rules.text(1_024) },
     allowIncomplete: { rule: rules.flag, default: false },
   },
   { called: 'query', isUnsafeToIgnore },
@@ -127,6 +135,8 @@ const countOptions = new OptionTable<CountQuery<AnyFields>>(
  */
 export function parseFindQuery(given: FindQuery<AnyFields> | undefined): Query {
   const { where: wanted, ...rest } = findOptions.read(given);
+  const issues = issueIfUndefined(given ?? {}, 'idPrefix', 'idPrefix');
+  if (issues.length > 0) throw optionsError(issues);
   const fixed: [string, IndexValue][] = [];
   let range: Query['range'];
   for (const [field, value] of Object.entries<unknown>(wanted)) {

@@ -67,7 +67,10 @@ function parseRange(bounds: readonly string[]): Reading | undefined {
   const parse = [parseNumber, parseDate].find((one) => given.every((text) => one(text) !== undefined));
   if (parse === undefined) return undefined;
   const [from, before] = bounds.map((text) => parse(text));
-  return { condition: { from, before }, isRange: true };
+  return {
+    condition: { ...(from !== undefined && { from }), ...(before !== undefined && { before }) },
+    isRange: true,
+  };
 }
 
 /** Parses a number, a date, a boolean, null or a quoted string. Returns undefined for any other text. */
