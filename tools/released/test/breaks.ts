@@ -33,6 +33,21 @@ const breaksByRelease: Readonly<Record<string, Readonly<Record<string, Break>>>>
         'projects/postgres-workflow/src/gateway.ts': 'add needs a schema',
       },
     },
+    'Read an assigned object from the state': {
+      run: {
+        'examples/documents/test/sockets.slow.test.ts > a handler that throws sends nothing, closes its socket, and is the last to see that socket':
+          "expected [ [], [ 'before' ] ]",
+      },
+    },
+    'Say where the data is stored': {
+      run: {
+        'examples/counter/test/settled.slow.test.ts > after a partition, a node can get a reply and then lose its open asks as it rejoins':
+          'raft.storage is missing',
+        'examples/counter/test/settled.slow.test.ts > no ask fails once the cluster has settled after a partition':
+          'raft.storage is missing',
+        'examples/production/test/api.int.test.ts': 'raft.storage is missing',
+      },
+    },
     'List the errors that a test expects': {
       run: {
         'examples/documents/test/blobs.slow.test.ts > after a crash at any write, the entity has the whole old or new value, and soon no other part':
