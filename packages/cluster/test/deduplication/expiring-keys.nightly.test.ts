@@ -188,7 +188,8 @@ describe.each<Way>(['ask', 'tell', 'tell with events'])('%s', (way) => {
     await sendAll(40);
     await skip(0);
     await simulation.settle(tills.delete('main'));
-    expect([await retry(), await total()]).toEqual(['ok', 0]);
+    // The deletion has erased the reply to an ask.
+    expect([await retry(), await total()]).toEqual([way === 'ask' ? 'ACTOR_REPLY_EXPIRED' : 'ok', 0]);
   });
 
   test("a caller's keys outlast deduplicateForMs while they are among the last 1,000", async () => {
