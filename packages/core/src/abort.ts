@@ -9,20 +9,22 @@ interface AbortCallbacks {
   readonly listener: () => void;
 }
 
+type SharedSignal = AbortSignal & { [callbacksKey]?: AbortCallbacks | undefined };
+
 /**
  * Calls `body` when the signal is aborted, and returns a function that removes the callback. The signal must
  * not be aborted yet. `body` must not throw, and each call needs a distinct function.
  * @experimental
  */
 export function onAbort(signal: AbortSignal, body: () => void): () => void {
-  const { callbacks, listener } =
-    (Reflect.get(signal, callbacksKey) as AbortCallbacks | undefined) ?? addSharedListener(signal);
+  const shared: SharedSignal = signal;
+  const { callbacks, listener } = (shared[callbacksKey] ??= addSharedListener(signal));
   callbacks.add(body);
   return () => {
     if (!callbacks.delete(body) || callbacks.size > 0) return;
     // Node.js doesn't garbage-collect a signal that still has a listener.
     signal.removeEventListener('abort', listener);
-    Reflect.set(signal, callbacksKey, undefined);
+    shared[callbacksKey] = undefined;
   };
 }
 
@@ -32,7 +34,5 @@ function addSharedListener(signal: AbortSignal): AbortCallbacks {
     for (const body of callbacks) body();
   };
   signal.addEventListener('abort', listener, { once: true });
-  const all: AbortCallbacks = { callbacks, listener };
-  Reflect.set(signal, callbacksKey, all);
-  return all;
+  return { callbacks, listener };
 }

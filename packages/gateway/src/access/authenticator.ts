@@ -90,7 +90,7 @@ export class Authenticator {
     const { headers, remoteAddress } = splitRemoteAddress(requestHeaders);
     const withCookies = headers['origin'] !== undefined || isFromOwnScript(headers);
     const credentials = credentialsOf(headers, { withCookies });
-    return { ...credentials, token: token ?? credentials.token, remoteAddress };
+    return { remoteAddress, ...credentials, token: token ?? credentials.token };
   }
 
   /**

@@ -50,7 +50,7 @@ export function respond(response: ServerResponse, status: number, json?: string)
   if (json === undefined) return void response.writeHead(status, commonHeaders).end();
   const length = Buffer.byteLength(json);
   response
-    .writeHead(status, { ...commonHeaders, 'content-type': 'application/json', 'content-length': length })
+    .writeHead(status, { 'content-type': 'application/json', 'content-length': length, ...commonHeaders })
     .end(json);
 }
 

@@ -26,8 +26,8 @@ export class OwnershipSelector {
    */
   of(type: string): Ownership {
     const isObserved =
-      this.#observedOwnership.shardsOf(type) !== undefined &&
-      this.#agreedOwnership?.shardsOf(type) === undefined;
+      this.#agreedOwnership?.shardsOf(type) === undefined &&
+      this.#observedOwnership.shardsOf(type) !== undefined;
     return (isObserved ? undefined : this.#agreedOwnership) ?? this.#observedOwnership;
   }
 

@@ -135,7 +135,9 @@ export class KeyArchive implements MovedKeys {
         consume,
         items: [...items, ...windows.items, ...batch.items],
       },
-      token: writeTokenPrefix + newMessageId(runtime),
+      get token() {
+        return writeTokenPrefix + newMessageId(runtime);
+      },
       markEvent: (marker) =>
         encodeOutboxMarker({
           ...decodeOutboxMarker(marker),

@@ -67,6 +67,8 @@ export class EntityTypeOutbox {
   readonly #store: StoreAdapter;
   readonly #ownSource: string;
   readonly #context: Pick<TypeContext, 'type' | 'ownership'>;
+  #writeIdPrefix: string | undefined;
+  #writeCount = 0;
 
   constructor(node: NodeOutbox, options: EntityTypeOutboxOptions) {
     const { store, runtime, logger } = options;
@@ -82,6 +84,12 @@ export class EntityTypeOutbox {
     this.versions = node.versions;
     this.payloads = options.payloads;
     this.keyPolicy = new KeyArchivePolicy(options);
+  }
+
+  /** Returns an id that no other write of any node has. It counts, because a random draw for each write is slow. */
+  nextWriteId(): string {
+    this.#writeIdPrefix ??= Buffer.from(this.runtime.randomBytes(9)).toString('base64url');
+    return this.#writeIdPrefix + (this.#writeCount += 1).toString(36);
   }
 
   /** Returns the queue and items of the entity's store, or undefined if the store has none. */

@@ -31,7 +31,7 @@ export interface KeyMove {
   readonly remaining: readonly string[];
   /** The write's own changes, plus those that store the moved keys. */
   readonly changes: WriteChanges;
-  /** A random marker to store with the value, like that of a commit. */
+  /** A unique token to store with the value, if the write has no commit that provides one. */
   readonly token: string;
   /**
    * Returns the outbox metadata to store with an event, updated to say which keys have been moved. Earlier

@@ -46,7 +46,7 @@ export const newerFieldsPattern: RegExp = /^\$since \d+ (\d+) (.+)$/s;
 export const outboxMarkerPrefix = '$outbox ';
 
 /**
- * The prefix of the random token that is stored with each write that has outbox messages or collection items.
+ * The prefix of the unique token that is stored with each write that has outbox messages or collection items.
  */
 export const writeTokenPrefix = '$write ';
 
