@@ -5,7 +5,6 @@
 
 import { type DurableContext, type Messages, protocol, tell } from '@actor/core';
 import type { Run } from '../contract/run.ts';
-import type { SendRequest } from '../handle/messages.ts';
 import { childOutcomeMessageName } from '../history/history.ts';
 import type { RunApi } from './run-api.ts';
 
@@ -31,7 +30,7 @@ export function sendSignal(
   key: string,
 ): void {
   const { tell: send } = ctx.outbox(
-    protocol(to.workflow, { 'workflow-send': tell<SendRequest>() }),
+    protocol(to.workflow, { 'workflow-send': tell<{ name: string; key: string }>() }),
     to.runId,
   );
   send['workflow-send']({ name: childOutcomeMessageName, key }, { ignoreBacklog: true });
