@@ -105,11 +105,15 @@ export function deadlineOfHold(run: HoldingRun, key: string, given: HoldOptions 
 export const holdTimeoutError = (name: string, key: string, cause?: unknown): FinalError =>
   new FinalError(`"${name}" had no slot for "${key}" within timeoutMs.`, { code: 'HOLD_TIMEOUT', cause });
 
-/** @param entityIdOf - Returns the entity whose slots a key uses. */
+/**
+ * @param entityIdOf - Returns the entity whose slots a key uses.
+ * @param warningsOf - Returns further health warnings.
+ */
 export function createSemaphore(
   name: string,
   options: SemaphoreOptions & SlotLimits,
   entityIdOf: (key: string) => string,
+  warningsOf: (cluster: ClusterManager) => readonly string[] = () => [],
 ): Semaphore & { readonly Slots: Protocol<SlotMessages> } {
   const Wait = protocol<WaitMessages>(`${name}-wait`, {
     run: ask<WaitInput, WaitFailure>(),
@@ -135,7 +139,11 @@ export function createSemaphore(
       const entities = cluster.entities(slots, {
         ...hosting,
         args: () => checks,
-        hooks: { library: 'type', warnings: () => checks.warnings(), refuseRestore },
+        hooks: {
+          library: 'type',
+          warnings: () => [...checks.warnings(), ...warningsOf(cluster)],
+          refuseRestore,
+        },
         refuseDelete: () => 'its holders would lose their slots. Cancel the runs, or call forceRelease().',
       });
       return {

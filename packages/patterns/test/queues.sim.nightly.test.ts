@@ -50,7 +50,7 @@ test(`${size} waiting inputs run in order`, () => {
 });
 
 test(`${size} waiting runs of one tenant all get a slot, and do not delay another tenant`, () => {
-  const Slots = fairQueue('slots', { workflows: [Job], atOnce: 2, waitingMax: limit });
+  const Slots = fairQueue('slots', { workflows: [Job], atOnce: 2 });
   const ran = new Set<number>();
   const job = workflow(Job, (run, number) =>
     Slots.hold(run, 'slot', number === size ? 'light' : 'heavy', () =>
@@ -72,8 +72,9 @@ test(`${size} waiting runs of one tenant all get a slot, and do not delay anothe
     await call((app) => app.runs.get('light').run(size));
     expect(now() - startMs).toBeLessThan(1_000);
     await disrupt(3, 2 * size);
+    await until(() => ran.size === size + 1);
     await until(async () => (await status()).holders.length === 0);
-    expect(ran.size).toBe(size + 1);
+    expect((await status()).waiting).toBe(0);
   });
 });
 

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { SlotAllocator } from '../src/limits/slot-allocator.ts';
 import { RateLimiter } from '../src/limits/rate-limiter.ts';
 import { queuePageSize, QueueHead } from '../src/limits/queue.ts';
+import { tenantKeyOf } from '../src/limits/turn.ts';
 import { ids } from './world.ts';
 
 const row = (turn: string, workflow = 'job') => ({ workflow, id: turn, turn });
@@ -110,4 +111,43 @@ test('a long queue of two workflows is read page by page and returned in order',
       );
   }
   expect(out).toEqual(rows);
+});
+
+test("a restarted allocator finds a tenant behind another's backlog with one read, and the tenants take turns", () => {
+  const [heavy = '', light = ''] = ['one', 'two'].map(tenantKeyOf).sort();
+  const rows = [...ids(1_000).map((_, at) => `${heavy}${1_000 + at}`), `${light}1`, `${light}2`].map((turn) =>
+    row(turn),
+  );
+  const allocator = new SlotAllocator();
+  const terms = { atOnce: 4, perTenant: 3 };
+  allocator.haveAllNodesReportedSlots = true;
+  allocator.queue.markUnread('job', '');
+  const [invited, reads] = [[] as string[], [] as string[]];
+  for (let action; (action = allocator.nextAction(0)) !== undefined;)
+    if ('read' in action) {
+      const { from, before = '\u007f' } = action.read;
+      reads.push(from);
+      allocator.queue.addPage(
+        action.read,
+        rows.filter(({ turn }) => from <= turn && turn < before).slice(0, queuePageSize),
+      );
+    } else if ('invite' in action) {
+      invited.push(action.invite.turn);
+      allocator.acquire({ turn: action.invite.turn, node: 'a', terms, isInvited: true }, 0);
+    }
+  expect(reads).toEqual(['', '~', `${heavy}g`]);
+  expect(invited).toEqual([`${heavy}1000`, `${light}1`, `${heavy}1001`, `${light}2`]);
+});
+
+test('a stored slot counts until its row is gone, and a row that was read before its release does not revive it', () => {
+  const allocator = new SlotAllocator();
+  allocator.beginStoredAudit()(['a', 'b'], 0);
+  allocator.beginStoredAudit()(undefined, 0);
+  expect(allocator.grantedCount).toBe(2);
+  const answer = allocator.beginStoredAudit();
+  allocator.release('a', 0);
+  answer(['a', 'b'], 0);
+  expect(allocator.grantedCount).toBe(1);
+  allocator.beginStoredAudit()([], 0);
+  expect(allocator.grantedCount).toBe(0);
 });

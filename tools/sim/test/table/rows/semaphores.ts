@@ -25,7 +25,9 @@ function semaphoreRow(
       const isRestore = world.operation === 'restore';
       const job = workflow(Job, (run, { user, text }) =>
         Slots.hold(run, 'slot', user, async () => {
-          await run.step('work', ({ key }) => provider.request(key, text));
+          await run.step('work', ({ key }) => provider.request(key, text), {
+            limit: { name: `${type} of ${user}`, perSecond: 2 * world.scale },
+          });
           await run.sleep('hold', holdMs);
           await run.step('end', ({ key }) => ends.request(key, text));
         }),

@@ -1,0 +1,272 @@
+// How a fair queue combines with a step's other permits, and what its holds cost.
+import { type ClusterManager, defineApp } from '@actor/cluster';
+import { ask, durable, protocol } from '@actor/core';
+import { sleepOn, type TestCluster, testCluster } from '@actor/testkit';
+import { limits, type Run, workflow, workflows } from '@actor/workflow';
+import { expect, test } from 'vitest';
+import { fairQueue, type FairQueueOptions, type Semaphore } from '../src/index.ts';
+import { withSlowWrites } from './faults.ts';
+
+const Job = protocol('job', { run: ask<string, unknown>() });
+const Counter = protocol('counter', { add: ask() });
+const hour = 3_600_000;
+
+interface Tools {
+  readonly tenant: string;
+  readonly Slots: Semaphore;
+  readonly hold: <T>(body: () => T, name?: string) => Promise<Awaited<T>>;
+  /** Returns the body of a step that logs its run and takes this long. */
+  readonly work: (ms?: number) => () => Promise<void>;
+}
+
+/** A run's tenant is the first letter of its id. */
+function scenario(
+  { stepsMax, ...options }: Partial<FairQueueOptions> & { stepsMax?: number },
+  body: (run: Run, tools: Tools) => Promise<unknown>,
+  check: (sim: TestCluster<App>, helpers: Helpers) => Promise<void>,
+) {
+  const Slots = fairQueue('slots', { workflows: [Job], atOnce: 2, ...options });
+  const helpers: Helpers = {
+    log: [],
+    times: [],
+    writes: 0,
+    async start({ app, sleep }, ids) {
+      for (const id of ids.split(' '))
+        await app.runs
+          .get(id)
+          .start(id.slice(0, 1))
+          .then(() => sleep(10));
+    },
+  };
+  const job = workflow(Job, (run, tenant, cluster: ClusterManager) =>
+    body(run, {
+      tenant,
+      Slots,
+      hold: (inner, name = 'slot') => Slots.hold(run, name, tenant, inner),
+      work:
+        (ms = 0) =>
+        async () => {
+          helpers.log.push(run.id);
+          helpers.times.push(cluster.system.runtime.wallMs());
+          if (ms > 0) await sleepOn(cluster, ms);
+        },
+    }),
+  );
+  const counter = durable(Counter, { on: { add: (ctx) => void helpers.log.push(ctx.entityId) } });
+  const app = defineApp((cluster) => {
+    cluster.entities(counter);
+    const runs = workflows(cluster, job, { stepsMax, args: () => cluster });
+    return { runs, slots: Slots.host(cluster), limits: limits(cluster) };
+  });
+  // The delay is drawn twice for each write.
+  const host = withSlowWrites(app, () => ((helpers.writes += 0.5), 1));
+  return testCluster({ host, standalone: true, expectedErrors: [/is down/], timeoutMs: 1e9 }, (sim) =>
+    check(sim, helpers),
+  );
+}
+
+type App = {
+  runs: ReturnType<typeof workflows<typeof Job.messages>>;
+  slots: ReturnType<Semaphore['host']>;
+  limits: ReturnType<typeof limits>;
+};
+interface Helpers {
+  readonly log: string[];
+  readonly times: number[];
+  writes: number;
+  start(sim: TestCluster<App>, ids: string): Promise<void>;
+}
+
+const down = () => Promise.reject(new Error('the endpoint is down'));
+
+test('tenants whose limits are paused hold no slot, cost no writes, and continue in order', () =>
+  scenario(
+    {},
+    (run, { tenant, hold, work }) =>
+      hold(() => run.step('post', work(), { limit: { name: tenant, atOnce: 1 } })),
+    async (sim, helpers) => {
+      for (const tenant of 'ab') await sim.app.limits.get(tenant).pause();
+      await helpers.start(sim, 'a1 a2 a3 b1 b2 c1');
+      await sim.sleep(100);
+      expect(helpers.log).toEqual(['c1']);
+      await sim.sleep(10_000);
+      helpers.writes = 0;
+      await sim.sleep(180_000);
+      expect(helpers.writes).toBe(0);
+      await sim.app.limits.get('a').resume();
+      await sim.sleep(1_000);
+      expect(helpers.log).toEqual(['c1', 'a1', 'a2', 'a3']);
+    },
+  ));
+
+test('a hold of one step adds no write and no entry to its run', () =>
+  scenario(
+    {},
+    (run, { tenant, hold, work }) =>
+      tenant === 'a' ? hold(() => run.step('post', work())) : run.step('post', work()),
+    async (sim, helpers) => {
+      const costOf = async (id: string) => {
+        helpers.writes = 0;
+        await helpers.start(sim, id);
+        await sim.sleep(1_000);
+        return [helpers.writes, (await sim.app.runs.get(id).history()).entries.length];
+      };
+      await costOf('a0');
+      expect(await costOf('a1')).toEqual(await costOf('b1'));
+    },
+  ));
+
+test.each(['first', 'second', 'stuck'])(
+  'a run gives its slot back while it waits for a retry (%s)',
+  (failing) =>
+    scenario(
+      { atOnce: 1 },
+      (run, { tenant, hold, work }) =>
+        hold(async () => {
+          const retry = { max: failing === 'stuck' ? 0 : 1, delayMs: () => hour };
+          if (failing !== 'first') await run.step('prepare', () => {});
+          await run.step(
+            'post',
+            ({ attempt }) => (tenant === 'a' && attempt === 1 ? down() : work(10_000)()),
+            { retry },
+          );
+        }),
+      async (sim, { log, start }) => {
+        await start(sim, 'a1 b1');
+        await sim.sleep(1_000);
+        expect(log).toEqual(['b1']);
+        expect(await sim.app.slots.status('a').get()).toEqual({ holders: [], waiting: 0 });
+        await sim.app.runs.get('b1').result({ timeoutMs: 60_000 });
+        await sim.app.runs.get('a1').cancel();
+      },
+    ),
+);
+
+test("a tenant gets only its share of the node's stepsMax, and its backlog waits in the store", () =>
+  scenario(
+    { atOnce: 8, stepsMax: 4 },
+    (run, { tenant, hold, work }) => hold(() => run.step('post', work(tenant === 'a' ? 30_000 : 0))),
+    async (sim, { log, start }) => {
+      await start(sim, 'a1 a2 a3 a4 a5 a6 a7 a8 a9 a10 a11 a12');
+      await sim.sleep(5_000);
+      await start(sim, 'b1');
+      expect(log).toEqual(['a1', 'a2', 'b1']);
+      expect(await sim.app.slots.status('a').get()).toEqual({ holders: ['a1', 'a2'], waiting: 10 });
+      expect(await sim.app.runs.count({ where: { state: 'queued' } })).toBeGreaterThanOrEqual(3);
+      await sim.sleep(180_000);
+      expect(log.slice(3)).toEqual(['a3', 'a4', 'a5', 'a6', 'a7', 'a8', 'a9', 'a10', 'a11', 'a12']);
+    },
+  ));
+
+test('a step keeps its order and rate while other tenants fill the pool', () =>
+  scenario(
+    { atOnce: 1 },
+    (run, { tenant, hold, work }) =>
+      hold(() =>
+        run.step(
+          'post',
+          work(tenant === 'a' ? 0 : 700),
+          tenant === 'a' ? { limit: { name: 'a', perSecond: 0.5 } } : {},
+        ),
+      ),
+    async (sim, { log, times, start }) => {
+      await start(sim, 'a1 a2 a3 a4 a5 b1 b2 b3 b4 b5 b6 b7 b8 c1 c2 c3 c4 c5 c6 c7 c8');
+      await sim.sleep(20_000);
+      expect(log.filter((id) => id.startsWith('a'))).toEqual(['a1', 'a2', 'a3', 'a4', 'a5']);
+      expect(log).toHaveLength(21);
+      const starts = times.filter((_, at) => log[at]?.startsWith('a'));
+      for (const [at, ms] of starts.slice(1).entries()) {
+        expect(ms - (starts[at] ?? 0)).toBeGreaterThanOrEqual(2_000);
+        expect(ms - (starts[at] ?? 0)).toBeLessThan(4_000);
+      }
+    },
+  ));
+
+test('tenants take turns at a limit that they share', () =>
+  scenario(
+    { atOnce: 10 },
+    (run, { hold, work }) =>
+      hold(() => run.step('post', work(), { limit: { name: 'provider', perSecond: 1 } })),
+    async (sim, { log, start }) => {
+      await start(sim, 'a1 a2 a3 a4 a5 a6 b1 b2');
+      await sim.sleep(10_000);
+      expect(log).toEqual(['a1', 'a2', 'b1', 'a3', 'b2', 'a4', 'a5', 'a6']);
+    },
+  ));
+
+test('a sleeping run keeps its slot through a crash, without writes, until an operator takes it', () =>
+  scenario(
+    { atOnce: 1 },
+    (run, { hold, work }) => hold(() => run.step('enter', work()).then(() => run.sleep('work', 5 * hour))),
+    async (sim, helpers) => {
+      await helpers.start(sim, 'a1 b1');
+      await sim.crash();
+      await sim.sleep(60_000);
+      helpers.writes = 0;
+      await sim.sleep(180_000);
+      expect([helpers.log, helpers.writes]).toEqual([['a1'], 0]);
+      const seen: unknown[] = [];
+      const unsubscribe = sim.app.slots.status('b').subscribe(({ value }) => value && seen.push(value));
+      await sim.sleep(3_000);
+      expect(await sim.app.slots.forceRelease('b', 'a1')).toBe(false);
+      expect(await sim.app.slots.forceRelease('a', 'a1')).toBe(true);
+      await sim.sleep(3_000);
+      unsubscribe();
+      expect(helpers.log).toEqual(['a1', 'b1']);
+      expect(seen).toEqual([
+        { holders: [], waiting: 1 },
+        { holders: ['b1'], waiting: 0 },
+      ]);
+    },
+  ));
+
+test('a hold that begins with a call gets its slot first', () =>
+  scenario(
+    { atOnce: 1 },
+    (run, { hold }) =>
+      hold(async () => {
+        await run.entities(Counter).get(run.id).ask.add();
+        await run.sleep('work', 20_000);
+      }),
+    async (sim, { log, start }) => {
+      await start(sim, 'a1 b1');
+      await sim.sleep(15_000);
+      expect(log).toEqual(['a1']);
+      await sim.app.runs.get('b1').result({ timeoutMs: 60_000 });
+      expect(log).toEqual(['a1', 'b1']);
+    },
+  ));
+
+test('a hold with a timeout calls no body after it, and leaves the queue', () =>
+  scenario(
+    { atOnce: 1 },
+    (run, { tenant, Slots, work }) =>
+      Slots.hold(run, 'slot', tenant, () => run.step('post', work(20_000)), { timeoutMs: 5_000 }).catch(
+        async (error: { code: string }) => (await run.sleep('afterwards', 1_000), error.code),
+      ),
+    async (sim, { log, start }) => {
+      await start(sim, 'a1 b1');
+      expect(await sim.app.runs.get('b1').result()).toBe('HOLD_TIMEOUT');
+      expect(await sim.app.runs.get('a1').result({ timeoutMs: 60_000 })).toBeUndefined();
+      expect(log).toEqual(['a1']);
+    },
+  ));
+
+test('a hold inside another of the same queue shares its slot', () =>
+  scenario(
+    { atOnce: 1 },
+    (run, { hold, work }) => hold(() => hold(() => run.step('post', work()), 'inner')),
+    async (sim, { log }) => {
+      await sim.app.runs.get('a1').run('a');
+      expect(log).toEqual(['a1']);
+    },
+  ));
+
+test('a workflow that the queue does not list gets an error instead of a slot', () =>
+  expect(
+    scenario(
+      { workflows: [] },
+      (run, { hold, work }) => hold(() => run.step('post', work())),
+      (sim, { start }) => start(sim, 'a1'),
+    ),
+  ).rejects.toThrow(/must include "job", which calls hold/));
