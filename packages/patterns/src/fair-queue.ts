@@ -47,13 +47,8 @@ export function fairQueue(name: string, options: FairQueueOptions): Semaphore {
   const checked = fairQueueOptions.read(options);
   const { atOnce, perTenant = Math.ceil(atOnce / 2) } = checked;
   const pool = new SlotPool(name, { workflows: checked.workflows.map((one) => one.name), atOnce, perTenant });
-  const warning = `A run that waits for a limit or a retry keeps its slot of the fair queue "${name}", so one tenant can delay the others. The fix takes effect once all nodes run this release, and you run the CLI command "upgrade".`;
-  const stored = createSemaphore(
-    name,
-    { ...checked, perTenant },
-    () => 'all',
-    (cluster) => (cluster.status() !== 'running' || cluster.hasVersion(9) ? [] : [warning]),
-  );
+  const oldProblem = `A run that waits for a limit or a retry keeps its slot of the fair queue "${name}", and can delay other tenants.`;
+  const stored = createSemaphore(name, { ...checked, perTenant }, () => 'all', oldProblem);
   return {
     async hold<T>(...[run, step, tenant, body, given]: HoldArguments<T>): Promise<Awaited<T>> {
       if (!pool.isAvailable(run, `${step}: ticket`)) return stored.hold(run, step, tenant, body, given);

@@ -17,5 +17,11 @@ const mutexOptions: OptionTable<SemaphoreOptions> = new OptionTable(semaphoreRow
  * });
  */
 export function mutex(name: string, options: SemaphoreOptions): Semaphore {
-  return createSemaphore(name, { ...mutexOptions.read(options), atOnce: 1, perTenant: 1 }, (key) => key);
+  const oldProblem = `A run that waits for the lock "${name}" has a child run, which is written every hour.`;
+  return createSemaphore(
+    name,
+    { ...mutexOptions.read(options), atOnce: 1, perTenant: 1 },
+    (key) => key,
+    oldProblem,
+  );
 }

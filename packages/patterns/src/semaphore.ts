@@ -92,6 +92,8 @@ export interface Semaphore {
   ): Promise<Awaited<T>>;
 }
 
+const upgradeAdvice = 'The fix takes effect once you run the CLI command "upgrade".';
+
 const retry = { max: 60, maxMs: 60_000 };
 
 /** Validates the arguments of `hold`, and returns the time at which it gives up waiting. */
@@ -107,13 +109,13 @@ export const holdTimeoutError = (name: string, key: string, cause?: unknown): Fi
 
 /**
  * @param entityIdOf - Returns the entity whose slots a key uses.
- * @param warningsOf - Returns further health warnings.
+ * @param oldProblem - The problem that remains in a cluster of version 8, as a sentence for operators.
  */
 export function createSemaphore(
   name: string,
   options: SemaphoreOptions & SlotLimits,
   entityIdOf: (key: string) => string,
-  warningsOf: (cluster: ClusterManager) => readonly string[] = () => [],
+  oldProblem: string,
 ): Semaphore & { readonly Slots: Protocol<SlotMessages> } {
   const Wait = protocol<WaitMessages>(`${name}-wait`, {
     run: ask<WaitInput, WaitFailure>(),
@@ -134,6 +136,7 @@ export function createSemaphore(
       return holdSlot(run, { Slots, Wait, step, key, entityId: entityIdOf(key), untilMs }, body);
     },
     host(cluster, hosting) {
+      const isOld = (): boolean => cluster.status() === 'running' && !cluster.hasVersion(9);
       const checks = new HolderChecks(cluster, name, options.workflows);
       workflows(cluster, waitWorkflow(cluster, Wait, Slots), { ...hosting, keepMs: 60_000 });
       const entities = cluster.entities(slots, {
@@ -141,7 +144,7 @@ export function createSemaphore(
         args: () => checks,
         hooks: {
           library: 'type',
-          warnings: () => [...checks.warnings(), ...warningsOf(cluster)],
+          warnings: () => [...checks.warnings(), ...(isOld() ? [`${oldProblem} ${upgradeAdvice}`] : [])],
           refuseRestore,
         },
         refuseDelete: () => 'its holders would lose their slots. Cancel the runs, or call forceRelease().',

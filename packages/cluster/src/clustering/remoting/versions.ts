@@ -17,7 +17,8 @@ export interface GatedFix {
   readonly problem: string;
 }
 
-/** Each fix behind an `isActive` gate has an entry here, which `health()` lists while the fix waits. */
-export const gatedFixes: readonly GatedFix[] = [
-  { version: 9, problem: 'A run that waits for a mutex has a child run, which is written every hour.' },
-];
+/**
+ * Each fix behind an `isActive` gate has an entry here, which `health()` lists while the fix waits. A library warns about
+ * its own `hasVersion` gates, so that only the applications that use it are warned.
+ */
+export const gatedFixes: readonly GatedFix[] = [];
