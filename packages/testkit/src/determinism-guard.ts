@@ -44,7 +44,7 @@ function findCallSite(call: GlobalFunction): string | undefined {
   const caller = (trace.stack ?? '')
     .split('\n')
     .slice(1)
-    .find((line) => !line.includes('<anonymous>'));
+    .find((line) => !line.includes('<anonymous>') && !line.includes('system-replay-guard'));
   if (caller === undefined || /node:|[\\/]node_modules[\\/]/.test(caller)) return undefined;
   return /((?:file:\/\/)?(?:\/|[A-Za-z]:\\)[^()]*:\d+:\d+)\)?$/.exec(caller)?.[1] ?? caller.trim();
 }

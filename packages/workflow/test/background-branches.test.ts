@@ -40,7 +40,7 @@ describe.each([false, true])('with restarts: %s', (hasRestarts) => {
           while (notes.length < 2) notes.push(await approval(run));
         })();
         await Promise.race([run.until('price'), timeout(run)]);
-        await Promise.race([(async () => await run.until('price'))(), timeout(run)]);
+        await Promise.race([run.until('price').then(String), timeout(run)]);
         return notes;
       },
     ],

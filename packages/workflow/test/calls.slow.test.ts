@@ -358,7 +358,7 @@ test('fits() notices that a call in flight has been removed or goes to another e
 });
 
 test.each(['return', 'again'])(
-  'all requested calls are sent before %s takes effect, also after a crash',
+  'the calls of all branches are sent before %s takes effect, also after a crash',
   async (how) => {
     const world = new WalletWorld();
     const code = jobOf(async (run, input) => {
@@ -374,7 +374,7 @@ test.each(['return', 'again'])(
     world.kill('a');
     await world.settle((await world.boot(code)).get('1').result());
     await world.pass(1_000);
-    expect(await world.log()).toEqual(ids(19).map(() => -1));
+    expect(await world.log()).toEqual([-1, -2].flatMap((cents) => ids(19).map(() => cents)));
   },
 );
 

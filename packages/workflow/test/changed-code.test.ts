@@ -74,7 +74,7 @@ test.each<[string, (run: JobRun) => unknown, RegExp]>([
   await expect(world.settle((await world.node('a', codeOf(2, body))).get('1').run(''))).rejects.toThrow(why);
 });
 
-test('fits() compares the payload that was sent, and a run continues although it differs', async () => {
+test('fits() compares the payload that was sent, and so does a run', async () => {
   const world = new WalletWorld();
   const payOnce = codeOf(1, (run) => pay(run, 10));
   const payMore = codeOf(1, (run) => pay(run, 25));
@@ -82,8 +82,11 @@ test('fits() compares the payload that was sent, and a run continues although it
   await world.settle(first.start(''));
   const inFlight = await world.settle(first.history());
   world.kill('a');
-  const later = (await world.boot(payMore)).get('1');
-  expect(await world.settle(later.result())).toBe(90);
+  const changed = (await world.boot(payMore)).get('1');
+  await expect(world.settle(changed.result())).rejects.toMatchObject({ cause: { code: 'WORKFLOW_CHANGED' } });
+  world.kill('a');
+  const later = (await world.boot(payOnce)).get('1');
+  expect(await world.settle(later.retry().then(() => later.result()))).toBe(90);
   for (const history of [inFlight, await world.settle(later.history())]) {
     expect(await fits(payOnce, history)).toEqual({ ok: true });
     expect(await fits(payMore, history)).toMatchObject({ ok: false, step: 'wallet.pay ann' });

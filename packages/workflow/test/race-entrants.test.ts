@@ -1,8 +1,9 @@
 /* oxlint-disable unicorn/no-single-promise-in-promise-methods, typescript/await-thenable -- the subject of these tests */
 
 import { expect, test } from 'vitest';
-import { isEnteringRace } from '../src/replay/race-entrants.ts';
+import { raceOfEntrant } from '../src/replay/race-entrants.ts';
 
+const isEnteringRace = (promise: object): boolean => raceOfEntrant(promise) !== undefined;
 const capturedRace = Promise.race.bind(Promise);
 
 /** Returns whether a promise was entering a race when `subscribe` called its `then`. */

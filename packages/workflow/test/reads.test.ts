@@ -266,3 +266,19 @@ test.each([true, false])('a deploy can exchange a read and an ask (reads first: 
   await world.settle(run.tell.note(''));
   expect(await world.settle(run.result())).toBe(10);
 });
+
+test('a run is stuck if changed code reads with other parameters than the history has', async () => {
+  const world = new ShopWorld();
+  const reading = (lengths: number[]) =>
+    jobOf(async (run) => {
+      for (const length of lengths) await shopOf(run).read.text(length);
+      await run.until('note');
+    });
+  await world.settle((await world.open(reading([1, 2]))).get('1').start(''));
+  await world.pass(1_000);
+  const run = (await world.reopen(reading([2, 1]))).get('1');
+  expect(await fits(reading([2, 1]), await world.settle(run.history()))).toMatchObject({ ok: false });
+  await expect(world.settle(run.tell.note('').then(() => run.result()))).rejects.toMatchObject({
+    cause: { code: 'WORKFLOW_CHANGED', message: expect.stringContaining('other parameters') },
+  });
+});

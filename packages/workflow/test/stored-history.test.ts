@@ -60,7 +60,7 @@ describe('readHistory', () => {
   });
 
   test.each([
-    ['a strict run', runWith({ entries: [createStrictMarker(0), done('a')] })],
+    ['a strict run', runWith({ entries: [createStrictMarker(0, false), done('a')] })],
     ['a non-strict run', runWith({ entries: [done('a')] })],
     ['a batch', stateWith({ batch: { ...batch, version: 1 } })],
     ['a sealed batch', stateWith({ batch: { ...batch, inputs: [] } })],
@@ -117,11 +117,21 @@ describe('a stored state of an earlier release', () => {
 
   test('resumes by itself if that release was stuck at a marker', async () => {
     const summary = { state: 'stuck', needsVersion: markerEntryVersion } as const;
-    const world = await storing(runWith({ lives: 0, entries: [createStrictMarker(0)], summary }));
+    const world = await storing(runWith({ lives: 0, entries: [createStrictMarker(0, false)], summary }));
     const run = (await world.node('a', threeSteps)).get('1');
     await world.settle(run.status());
     await world.pass(1_000);
     expect(await world.settle(run.status())).toMatchObject({ state: 'done' });
+  });
+
+  test('continues although its function does what would make a new run stuck or wait', async () => {
+    const world = await storing(runWith({ entries: [createStrictMarker(0, false), done('a')] }));
+    const code = jobOf(async (run) => {
+      void run.sleep('reminder', 86_400_000).then(String);
+      for (const _ of [1, 2]) await world.sleep(1 + Math.random()).then(() => run.step('a', () => {}));
+      return 'continued';
+    });
+    expect(await world.settle((await world.node('a', code)).get('1').result())).toBe('continued');
   });
 
   test('starts the missed run of a schedule that was retried like a run', async () => {

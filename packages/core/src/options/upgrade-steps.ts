@@ -19,6 +19,8 @@ export const upgradeSteps = {
   schemas: 'Give a schema to everything that a gateway sends',
   credentials: 'Let the gateway check credentials again',
   subjects: 'State whose data it is',
+  replays: 'Keep a workflow function repeatable',
+  branches: 'Expect a run to finish its branches',
 } as const;
 
 export type UpgradeStep = keyof typeof upgradeSteps;

@@ -4,6 +4,7 @@
 import { reduceError, reduceErrorsIn } from '../reduce-error.ts';
 import { isError, messageOf } from '../thrown.ts';
 import type { NodeId, PeerIdentity } from './node.ts';
+import { outsideReplayedCode } from './replayed-code.ts';
 
 export interface LogMethod {
   (fields: object, message?: string): void;
@@ -97,10 +98,13 @@ export function steadyLogger(logger: FilteringLogger): Logger {
       try {
         // Reading an error's stack is slow, and most debug lines are not written.
         if (logger[level] === noop || logger.isLevelEnabled?.(level) === false) return;
-        if (typeof fields === 'string') logger[level](fields);
+        if (typeof fields === 'string') outsideReplayedCode(() => logger[level](fields));
         // pino reads this form, but a logger that copies the fields would lose the message and the stack.
         else if (isError(fields)) safe[level]({ err: fields }, message ?? messageOf(fields));
-        else logger[level](reduceFields(fields), reduceErrorsIn(message) as string | undefined);
+        else
+          outsideReplayedCode(() =>
+            logger[level](reduceFields(fields), reduceErrorsIn(message) as string | undefined),
+          );
       } catch {
         ignoreErrors(() => logger[level](stringifyFields(fields), message));
       }

@@ -99,6 +99,11 @@ export interface Runtime {
    * @defaultValue no name but `localhost` is resolved
    */
   lookupHost?(host: string): Promise<readonly string[]>;
+  /**
+   * True in tests and development, where a workflow function that uses the clock or randomness outside a step fails.
+   * @defaultValue false
+   */
+  readonly isDevelopment?: boolean | undefined;
   /** Worker thread support. Without it, pools with `threads` run their actors in the current thread. */
   readonly threads?: Threads | undefined;
 }

@@ -73,6 +73,7 @@ export function systemRuntime(): Runtime {
     asyncContext: <T>() => new SystemContext<T>(),
     machine: systemMachine(),
     lookupHost: async (host) => (await lookup(host, { all: true })).map(({ address }) => address),
+    isDevelopment: ['development', 'test'].includes(process.env['NODE_ENV'] ?? ''),
     threads: systemThreads,
   };
 }

@@ -69,6 +69,7 @@ const loopDelayWindowMs = 10_000;
 export class SimulatedRuntime implements Runtime, Owner {
   readonly node: string;
   readonly index: number;
+  readonly isDevelopment: boolean = true;
   readonly #agenda: Agenda;
   readonly #random: RandomStream;
   readonly #epochMs: number;

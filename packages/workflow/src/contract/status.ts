@@ -81,8 +81,7 @@ export interface RunStatus<R = unknown> {
   readonly droppedChildren?: number | undefined;
   /**
    * The last 20 calls to entities that failed for good after the workflow function had returned or called `run.again`,
-   * or whose promise it never used. The code `WORKFLOW_ENDED` marks a call that a branch made too late to be sent.
-   * None of them had an effect. Absent if there are none.
+   * or whose promise it never used. None of them had an effect. Absent if there are none.
    */
   readonly failedCalls?: readonly FailedCall[] | undefined;
 }
@@ -171,10 +170,12 @@ export interface HistoryEntry {
   readonly tries?: number | undefined;
   /** The value of `run.version` when this entry was recorded. It is absent if the value was 1. */
   readonly version?: number | undefined;
-  /** A hash of the payload of a `call` or the input of a `child`, which `fits` compares. */
+  /** A hash of the payload of a `call` or the input of a `child`. */
   readonly payloadHash?: string | undefined;
-  /** For a `call` entry, a hash of the entity's type, its id and the ask, which `fits` compares. */
+  /** For a `call` entry, a hash of the entity's type, its id and the ask. */
   readonly receiverHash?: string | undefined;
+  /** For the `call` entry of a read, a hash of the entity's type, its id and the parameters. */
+  readonly readHash?: string | undefined;
   /** The run that a `child` entry has started. */
   readonly child?: ChildAddress | undefined;
   /** True if the step failed by throwing an error from `run.cancel()`. */

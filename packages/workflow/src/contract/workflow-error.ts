@@ -14,7 +14,8 @@ export type WorkflowErrorCode =
   | 'WORKFLOW_NOT_STARTED'
   | 'WORKFLOW_STEP_TIMEOUT'
   | 'WORKFLOW_STUCK'
-  | 'WORKFLOW_TOO_LARGE';
+  | 'WORKFLOW_TOO_LARGE'
+  | 'WORKFLOW_UNSAFE';
 
 /**
  * An error of the workflow engine, identified by its `code`.

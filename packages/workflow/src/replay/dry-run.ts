@@ -31,6 +31,7 @@ export async function dryRun(options: DryRunOptions): Promise<Replay> {
   const { values, runtime } = options.node;
   const services: RunServices = {
     values,
+    runtime,
     isInStep: () => false,
     holdContext: runtime.asyncContext(),
     mayUsePools: true,

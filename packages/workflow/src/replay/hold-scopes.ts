@@ -5,6 +5,7 @@ import type { AsyncContext } from '@actor/core/plugin';
 import type { StepIdentity } from '../history/step-id.ts';
 import type { Hold, HoldScope, Share } from './holds.ts';
 import type { Replay, Step, StepRequest, StepWork } from './replay.ts';
+import { RunPromise } from './run-promise.ts';
 
 const emptyStep = {
   body() {},
@@ -60,11 +61,12 @@ export class HoldScopes {
     }
   }
 
-  requestStep(request: StepRequest, settle: Step['settle']): Step | undefined {
+  requestStep(request: StepRequest, promise: RunPromise, settle: Step['settle']): Step | undefined {
     const holds = this.#current;
     const innermost = holds.at(-1);
-    if (innermost === undefined) return this.#replay.requestStep(request, settle);
-    const { work, undo, isRead = false } = request;
+    if (innermost === undefined) return this.#replay.requestStep(request, promise, settle);
+    const { work, undo } = request;
+    const isRead = request.read !== undefined;
     const getsSlot = work !== undefined && !isRead;
     const after = getsSlot || isRead || innermost.hasEntered ? undefined : this.#emptyStepOf(innermost);
     return this.#replay.requestStep(
@@ -82,6 +84,7 @@ export class HoldScopes {
               holds.filter(({ state }) => state !== 'returned'),
             )),
       },
+      promise,
       (entry, at) => {
         if (getsSlot) for (const hold of holds) hold.hasEntered = true;
         settle(entry, at);
@@ -94,7 +97,14 @@ export class HoldScopes {
     if (!this.#emptyStepByHold.has(hold))
       this.#emptyStepByHold.set(
         hold,
-        this.requestStep({ kind: 'step', name: `${hold.name}: slot`, work }, () => {}),
+        this.requestStep(
+          { kind: 'step', name: `${hold.name}: slot`, work },
+          new RunPromise(
+            () => {},
+            () => 0,
+          ),
+          () => {},
+        ),
       );
     return this.#emptyStepByHold.get(hold);
   }

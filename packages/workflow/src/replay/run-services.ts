@@ -1,6 +1,6 @@
 // The services and options that a node supplies for one round of a run.
 
-import type { Protocol, RunTags } from '@actor/core';
+import type { Protocol, Runtime, RunTags } from '@actor/core';
 import type { AsyncContext } from '@actor/core/plugin';
 import type { RunStatus } from '../contract/status.ts';
 import type { Workflow } from '../contract/workflow.ts';
@@ -19,6 +19,7 @@ export interface Child {
 /** The services that the `run` object needs from the node that it runs on. */
 export interface RunServices {
   readonly values: ValueCodec;
+  readonly runtime: Runtime;
   /**
    * Returns true if the calling code runs inside the body of a step. `token` identifies the round of the run
    * that the step must belong to.

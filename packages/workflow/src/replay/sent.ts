@@ -28,17 +28,28 @@ export const callHashesOf = (record: CallRecord | undefined): CallHashes | undef
 const differs = (recorded: string | undefined, computed: string | undefined): boolean =>
   recorded !== undefined && recorded !== computed;
 
-function describeChangedRequest(
-  sent: HistoryEntry | StartedStep,
-  { call, child, childInput }: StepRequest,
+export const hashRead = ({ to, payload }: Call): string =>
+  hashValue(`[${JSON.stringify([to.type, to.id])},${payload ?? 'null'}]`);
+
+/** Says how the record of a call or a read differs from a request. A read and an ask may replace each other. */
+export function describeChangedCall(
+  sent: Pick<HistoryEntry, 'payloadHash' | 'receiverHash' | 'readHash'>,
+  { name, call, read }: StepRequest,
 ): string | undefined {
-  if (call !== undefined) {
-    const { payloadHash, receiverHash } = hashCall(call);
-    if (differs(sent.receiverHash, receiverHash))
-      return `sent the call "${sent.name}" to another entity or ask`;
-    if (differs(sent.payloadHash, payloadHash)) return `sent the call "${sent.name}" with another payload`;
-  }
-  if (child === undefined) return undefined;
+  if (read !== undefined && differs(sent.readHash, hashRead(read)))
+    return `read "${name}" from another entity or with other parameters`;
+  if (call === undefined) return undefined;
+  const { payloadHash, receiverHash } = hashCall(call);
+  if (differs(sent.receiverHash, receiverHash)) return `sent the call "${name}" to another entity or ask`;
+  return differs(sent.payloadHash, payloadHash) ? `sent the call "${name}" with another payload` : undefined;
+}
+
+export const explainChange = (what: string): string =>
+  `The run has ${what} than the code computes. Use run.since to keep the old value for runs that have already sent it.`;
+
+function describeChangedRequest(sent: HistoryEntry | StartedStep, request: StepRequest): string | undefined {
+  const { child, childInput } = request;
+  if (child === undefined) return describeChangedCall(sent, request);
   if (sent.child !== undefined && (sent.child.workflow !== child.workflow || sent.child.id !== child.id))
     return `started the child "${sent.name}" with another workflow or id`;
   return differs(sent.payloadHash, hashValue(childInput))
@@ -59,7 +70,7 @@ export function findChangedMessage(
   if (strict !== true) return undefined;
   const describe = (step: string, what: string): { step: string; why: string } => ({
     step,
-    why: `The run has ${what} than the code computes. That is not repeated, but an undo and later steps may use the new value. Use run.since to keep the old one.`,
+    why: explainChange(what),
   });
   for (const sent of [...entries, ...started]) {
     const request = steps.get(stepIdOf(sent))?.request;

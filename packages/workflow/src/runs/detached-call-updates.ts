@@ -11,29 +11,16 @@ import { logFailure } from '../worker/observed-run.ts';
 
 const failedCallsMax = 20;
 
-const droppedCallError = {
-  name: 'WorkflowError',
-  code: 'WORKFLOW_ENDED',
-  message:
-    'A branch made this call after the function had ended, so it was not sent. Await every branch, for example with Promise.allSettled.',
-};
-
 export function updateDetachedCalls(run: LoadedRun, update: DetachedCallsUpdate): void {
   const { journal } = run;
   const { round, detachedCalls, failedCalls = [] } = journal.history;
-  const { calls, failures, dropped = [], unsent = [], expired = [] } = update;
-  if (dropped.length > 0)
-    run.log.error(
-      { calls: dropped.slice(0, failedCallsMax), count: dropped.length },
-      'the workflow function ended while its branches were still making calls, which were not sent; status() lists them in failedCalls. Await every branch, for example with Promise.allSettled',
-    );
-  const failed = [...failures, ...dropped.map((name) => ({ name, error: droppedCallError }))];
+  const { calls, failures, unsent = [], expired = [] } = update;
   // A run that has been deleted must not be stored again.
-  if (detachedCalls === undefined && (round === undefined || calls.length + failed.length === 0)) return;
+  if (detachedCalls === undefined && (round === undefined || calls.length + failures.length === 0)) return;
   journal.applyChange({
     is: 'detached-calls',
     calls,
-    failedCalls: [...failedCalls, ...failed].slice(-failedCallsMax),
+    failedCalls: [...failedCalls, ...failures].slice(-failedCallsMax),
   });
   for (const call of unsent) journal.sendWithPendingChanges(call.id, call);
   for (const { name: step, error } of failures)

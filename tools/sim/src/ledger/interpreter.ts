@@ -78,11 +78,12 @@ export interface Environment {
   readonly hasReads: boolean;
 }
 
-export const paymentWorkflow = (
+export function paymentWorkflow(
   environment: Environment,
   deadlineMs: number | undefined,
-): Workflow<Messages> =>
-  environment.engine.workflow.workflow(
+): Workflow<Messages> {
+  environment.ledger.hasReleasedWorker ||= environment.engine.isReleased;
+  return environment.engine.workflow.workflow(
     Payment,
     (run, input) => new Interpreter(environment, run, input).execute(),
     {
@@ -91,6 +92,7 @@ export const paymentWorkflow = (
       deadlineMs,
     },
   );
+}
 
 const tellerOf = ({ line }: Step): string => String(line % 3);
 
@@ -481,13 +483,14 @@ class Interpreter {
 
   /**
    * Records a received message.
-   * @param isLate - True if the wait has lost its race. It consumes the message like any other.
+   * @param isLate - True if the wait has lost its race. Only a round that the release has started allows that.
    */
   #take(wait: string, message: Received, isLate: boolean): void {
     const { messages } = this.#execution;
     const { id } = message.payload;
     this.#ledger.note(this.#record, `${wait} receives ${id}${isLate ? ' after it has lost its race' : ''}`);
-    if (isLate) this.#ledger.count('messages that a losing branch took');
+    if (isLate && !this.#ledger.hasReleasedWorker)
+      this.#ledger.violate('message', this.#record, `${wait} took ${id} after it had lost its race.`);
     if (messages.includes(id))
       this.#ledger.violate('message', this.#record, `The function received ${id} twice.`);
     messages.push(id);

@@ -208,6 +208,8 @@ export const deadlineReason = 'its deadline has passed';
 type Cause = 'consensus' | 'node' | 'store';
 
 export class Ledger {
+  /** True once a worker has run the packages of an earlier release. */
+  hasReleasedWorker = false;
   readonly runs: Map<string, RunRecord> = new Map();
   readonly jobs: Map<string, QueuedJob> = new Map();
   readonly violations: Violation[] = [];

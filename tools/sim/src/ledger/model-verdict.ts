@@ -18,6 +18,7 @@ export function findRemedy(
 ): 'retry' | 'cancel' | 'deploy' | undefined {
   if (code === 'WORKFLOW_CHANGED') return run.hasMetOldCode === true ? 'deploy' : undefined;
   if (code === 'WORKFLOW_STUCK') return run.children.size > 0 && mayCancel(run, true) ? 'retry' : undefined;
+  if (code === 'WORKFLOW_UNSAFE') return mayBeUnsafe(run) ? 'cancel' : undefined;
   if (message === loopErrors.bug) return completionsOf(run).has('bug') ? 'cancel' : undefined;
   for (const { id, name, failure, undo, hasSucceeded, hasCredits } of run.operations.values()) {
     const receipt = `<${receiptOf(run, id)}>`;
@@ -34,6 +35,16 @@ export function findRemedy(
     if (failure === 'unstorable' && hasSucceeded === true && !message.includes('<')) return 'cancel';
   }
   return undefined;
+}
+
+/** Returns true if the function awaits something outside `run`, or may wait for a message beside a lost branch. */
+function mayBeUnsafe({ program }: RunRecord): boolean {
+  const statements = statementsOf(program);
+  const has = (kind: string): boolean => statements.some((one) => one.kind === kind);
+  const racesBranch = statements.some(
+    (one) => one.kind === 'receive' && ['race-call', 'race-all'].includes(one.form),
+  );
+  return has('await') || racesBranch || (has('race') && has('receive'));
 }
 
 const isFinalFailure = ({ operations }: RunRecord, id: string): boolean =>
