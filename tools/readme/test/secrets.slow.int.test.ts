@@ -1,13 +1,16 @@
 // Plants marked secrets in an application, makes all of its code fail, and compares the places where the marks appear
 // with the table in SECURITY.md.
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { connect } from '@actor/client';
 import { live } from '@actor/client/live';
 import type { AskSpec, Protocol, ViewSpec } from '@actor/core';
 import { expect, onTestFinished, test } from 'vitest';
 import { WebSocket } from 'ws';
+import { hasPostgres, PostgresServer } from '../../../packages/postgres/test/server.int.ts';
 import { Program } from '../../program.ts';
 import { freePorts } from '../../testing/free-port.mjs';
 
@@ -27,7 +30,9 @@ const marks = {
 const sites =
   `handler async-handler thrown-object tell reminder outbox-message after-commit own-log-line stream view
   user-view on-start apply index plain-actor timer on-stop interceptor step timer-of-a-step unhandled-rejection cause-of-final-error undo
-  workflow-function on-stuck tool model authenticate to allow route`.split(/\s+/);
+  workflow-function on-stuck tool model authenticate to allow route thread log-line-of-a-thread timer-of-a-thread`.split(
+    /\s+/,
+  );
 
 /** Returns, for each place, the columns whose cell has this text. */
 function documentedMarks(cellText: 'yes' | 'rarely'): Record<string, string[]> {
@@ -42,13 +47,27 @@ const patience = { timeout: 60_000, interval: 200 };
 const adminToken = 'a'.repeat(32);
 const payload = 'MARK_PAYLOAD';
 
-async function startApp(logger: string) {
+/** Returns the environment variables that choose the store. */
+async function createStore(store: string): Promise<NodeJS.ProcessEnv> {
+  if (store === 'LMDB') {
+    const dir = mkdtempSync(join(tmpdir(), 'actor-secrets-'));
+    onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
+    return { STANDALONE: 'true', DATA_DIR: dir };
+  }
+  const server = new PostgresServer();
+  onTestFinished(() => server.remove());
+  await server.start();
+  await server.execute('create table public.name (name text primary key)');
+  return { DATABASE_URL: server.connectionString, NODE_HOST: '127.0.0.1' };
+}
+
+async function startApp(logger: string, store: string) {
   const [port, adminPort] = await freePorts(2);
   const env = { LOGGER: logger, HOST: '127.0.0.1', PORT: `${port}`, ADMIN_PORT: `${adminPort}` };
   const app = new Program({
     file: fileURLToPath(new URL('secrets/app.mjs', import.meta.url)),
     cwd: import.meta.dirname,
-    env: { ...env, ADMIN_HOST: '127.0.0.1', ADMIN_TOKEN: adminToken },
+    env: { ...env, ...(await createStore(store)), ADMIN_HOST: '127.0.0.1', ADMIN_TOKEN: adminToken },
   });
   onTestFinished(async () => void (await app.end('SIGKILL')));
   await app.says('secrets is listening');
@@ -84,11 +103,14 @@ function openPage(url: string, user: string) {
   return { client, frames, account: (key: string) => client.ref<Account>('account', key) };
 }
 
-test.each(['default', 'own'])(
-  'with the %s logger, secrets appear only where SECURITY.md says',
+test.each([
+  ['default', 'LMDB'],
+  ['own', hasPostgres ? 'PostgreSQL' : 'LMDB'],
+])(
+  'with the %s logger and %s, secrets appear only where SECURITY.md says',
   { timeout: 240_000 },
-  async (logger) => {
-    const { app, url, post, admin } = await startApp(logger);
+  async (logger, store) => {
+    const { app, url, post, admin } = await startApp(logger, store);
     const [ada, bob] = [openPage(url, 'ada'), openPage(url, 'bob')];
     live(bob.account('bob'))
       .opened()
@@ -99,7 +121,17 @@ test.each(['default', 'own'])(
     const key = 'ada/MARK_ID';
     await send('call/account/open', key, payload);
     const replies: string[] = [];
-    for (const name of ['sync', 'async', 'object', 'refuses', 'nested', 'unstorable', 'told', 'later'])
+    for (const name of [
+      'sync',
+      'async',
+      'object',
+      'refuses',
+      'nested',
+      'unstorable',
+      'told',
+      'later',
+      'duplicate',
+    ])
       replies.push(await send(`call/account/${name}`, key, payload, 'ada', { 'idempotency-key': name }));
     for (const route of ['stream/account/lines', 'call/start/ping', 'call/ledger/add', 'call/listed/set'])
       replies.push(await send(route, key, payload));
@@ -150,6 +182,7 @@ test.each(['default', 'own'])(
     const unreported = () =>
       sites.filter((site) => !new RegExp(`failed-in-${site}(?![\\w-])`).test(app.output));
     await expect.poll(unreported, patience).toEqual([]);
+    if (store === 'PostgreSQL') expect(app.output).toContain('violates unique constraint');
     const inProcess = (await (await fetch(`${url}/places`)).json()) as Record<string, string>;
     const places = {
       Metrics: await admin('/metrics'),

@@ -1,5 +1,4 @@
-// An application in which every kind of handler, step, tool and route fails. Each failure has the code `failed-in-SITE`,
-// and carries all the data at hand, as the error of an HTTP client does.
+// An application in which every kind of handler, step, tool and route fails. Each failure has the code `failed-in-SITE`.
 import { inspect } from 'node:util';
 import { chat } from '@actor/ai';
 import { mcpHandler } from '@actor/ai/mcp';
@@ -8,11 +7,15 @@ import * as core from '@actor/core';
 import { gateway } from '@actor/gateway';
 import { tracing } from '@actor/otel';
 import { serve } from '@actor/serve';
+import { postgresBackend } from '@actor/serve/postgres';
+import { raftBackend } from '@actor/serve/raft';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { FinalError, runProtocol, workflow, workflows } from '@actor/workflow';
 import { convertToModelMessages, stepCountIs, streamText, tool } from 'ai';
 import { MockLanguageModelV4 } from 'ai/test';
 import { z } from 'zod';
+import { fail, failure } from './failure.mjs';
+import { worker } from './worker.mjs';
 
 const { actor, ask, durable, message, protocol, refusals, refuse, stream, tell, topic, userView, view } =
   core;
@@ -20,17 +23,10 @@ const everything = (value) =>
   inspect(value, { depth: null, customInspect: false, maxArrayLength: null, maxStringLength: null });
 const places = { spans: [], events: [], remote: [] };
 
-function failure(site, ...data) {
-  const request = { authorization: 'MARK_FIELD', data: JSON.stringify(data) };
-  const inner = Object.assign(new Error('connect failed'), { request });
-  const cause = new AggregateError([inner, { request }], 'all addresses failed');
-  const error = new Error('MARK_MESSAGE', { cause });
-  return Object.assign(error, { code: `failed-in-${site}`, request, toJSON: () => ({ request }) });
-}
-function fail(site, ...data) {
-  throw failure(site, ...data);
-}
 const failing = (site) => (ctx, payload) => fail(site, ctx.state, ctx.headers, payload);
+
+const transport = memory({ fabric: memoryFabric() });
+const backend = process.env.DATABASE_URL ? postgresBackend({ transport }) : await raftBackend();
 
 const text = z.string();
 const Account = protocol('account', {
@@ -42,6 +38,7 @@ const Account = protocol('account', {
   nested: ask(text, z.void()),
   unstorable: ask(text, z.void()),
   later: ask(text, z.void()),
+  duplicate: ask(text, z.void()),
   told: tell(text),
   reminded: tell(text),
   sent: tell(text),
@@ -72,6 +69,9 @@ const account = durable(Account, {
       ctx.outbox(Account, 'MARK_ID').tell.sent(payload);
       ctx.afterCommit(() => fail('after-commit', payload));
     },
+    // The error of a violated constraint quotes the row.
+    duplicate: (ctx, payload) =>
+      backend.db?.onCommit(ctx, (sql) => sql.query('insert into public.name values ($1), ($1)', [payload])),
     told: failing('tell'),
     reminded: failing('reminder'),
     sent: failing('outbox-message'),
@@ -234,6 +234,11 @@ async function failPlainActors(system) {
   await ref.ask.crash('MARK_PAYLOAD').catch(console.error);
   ref.tell.wait('MARK_PAYLOAD');
   await ref.ask.crash('stop').catch(console.error);
+  const workers = core.withHeaders(system.spawn(core.pool(worker, { threads: 1, policy: 'random' })), {
+    tenant: 'MARK_HEADER',
+  });
+  for (const name of ['crash', 'exit'])
+    await workers.ask[name]('MARK_PAYLOAD', { timeoutMs: 60_000 }).catch(console.error);
 }
 
 function routes({ cluster, accounts, orders }) {
@@ -268,11 +273,7 @@ function routes({ cluster, accounts, orders }) {
 
 const { cluster } = await serve(app, {
   name: 'secrets',
-  backend: {
-    config: { nodeName: 'one', transport: memory({ fabric: memoryFabric() }) },
-    store: core.memoryStateStore(),
-    stateLoss: 'accepted',
-  },
+  backend,
   config: {
     ...logging,
     interceptors: [tracing({ tracerProvider: { getTracer: () => tracer } }), interceptor],
