@@ -63,6 +63,7 @@ test('an invalid query is rejected with an error that names the mistake', async 
   for (const [query, why] of wrong)
     await expect(settle(orders.find(query as never))).rejects.toEqual(invalid(why));
   await expect(orders.count({ status: 'open' } as never)).rejects.toEqual(invalid('status is not an option'));
+  await expect(orders.count({ idPrefix: 'a' } as never)).rejects.toEqual(invalid('works only with find'));
   await expect(orders.exists(7 as never)).rejects.toEqual(invalid('id: '));
   await expect(orders.find({}, { timeoutMs: -1 })).rejects.toEqual(invalid('timeoutMs'));
 });

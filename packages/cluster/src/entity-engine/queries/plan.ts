@@ -158,6 +158,7 @@ export function parseFindQuery(given: FindQuery<AnyFields> | undefined): Query {
  */
 export function parseCountQuery(given: CountQuery<AnyFields> | undefined): Query {
   const { where: wanted, allowIncomplete } = countOptions.read(given);
+  if ('idPrefix' in Object(given)) throw invalidQueryError('idPrefix', 'works only with find');
   return parseFindQuery({ where: wanted, allowIncomplete });
 }
 
