@@ -21,7 +21,7 @@ test('an interrupted reminder delivery is retried even if the clock was set back
     all: () => (course === undefined ? [] : [['7', 'ring', reminder()]]),
     of: () => new Map([['ring', reminder()]]),
     subscribe() {},
-    async *remindersSetAfter() {},
+    async *remindersToRecheck() {},
     runMaintenance: async () => {},
     change: async (change: { course: ScheduleState }) => void (course = change.course),
   };
@@ -46,7 +46,6 @@ test('an interrupted reminder delivery is retried even if the clock was set back
     runtime,
     logger: silentLogger,
     mayActivate: () => true,
-    hasMessage: () => true,
   };
   const clock = new ReminderScheduler(options as unknown as ReminderSchedulerOptions);
   clock.watchShard(0, list as unknown as ReminderStore);

@@ -31,6 +31,15 @@ export interface ReminderPage {
   readonly shards: number;
 }
 
+/** An operator's decision about a failed occurrence of a reminder. @experimental */
+export interface FailedReminderRequest {
+  readonly name: string;
+  /** The deduplication key of the occurrence. */
+  readonly occurrence: string;
+  /** True if the occurrence counts as handled, and false if it gets an extra attempt. */
+  readonly discards: boolean;
+}
+
 /**
  * The built-in messages that every entity handles in addition to its protocol.
  * @experimental
@@ -47,6 +56,8 @@ export type EntityMessages = {
    * not yet delivered. The reply is true if the entity is active.
    */
   readonly $erase: AskSpec<string, boolean>;
+  /** The reply is false if the occurrence has been handled or replaced. */
+  readonly $resolveReminder: AskSpec<FailedReminderRequest, boolean>;
   readonly $reminders: AskSpec<void, readonly Reminder[]>;
   /** Returns the entity's `deleteAt`, or null if it has none. */
   readonly $expiresAt: AskSpec<void, number | null>;
@@ -69,6 +80,7 @@ export const EntityProtocol: Protocol<EntityMessages> = makeProtocol('$entity', 
   $remind: ask<ReminderRequest>(),
   $forget: ask<string>(),
   $erase: ask<string, boolean>(),
+  $resolveReminder: ask<FailedReminderRequest, boolean>(),
   $reminders: ask<void, readonly Reminder[]>(),
   $expiresAt: ask<void, number | null>(),
   $allReminders: ask<{ readonly after?: string | undefined }, ReminderPage>(),

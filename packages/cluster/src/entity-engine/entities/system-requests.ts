@@ -2,7 +2,7 @@
 // answers them without activating it.
 
 import { ActorError, type Headers, isActorError } from '@actor/core';
-import { Envelope, mayOnlyReadError, type ReminderRequest, noIndexError } from '@actor/core/internal';
+import { Envelope, type FailedReminderRequest, mayOnlyReadError, type ReminderRequest, noIndexError } from '@actor/core/internal';
 import { pause, storageError } from '@actor/core/plugin';
 import type { SetReminderAttempt } from '../reminders/reminder-factory.ts';
 import type { PageRequest, Reminders } from '../reminders/reminders.ts';
@@ -52,6 +52,10 @@ export function createSystemRequestHandlers(
     ],
     ['$forget', change(handler((reminders, entity, name) => reminders.forget(entity, name as string)))],
     ['$erase', change(eraseHandler(options))],
+    [
+      '$resolveReminder',
+      change(handler((reminders, entity, request) => reminders.resolve(entity, request as FailedReminderRequest))),
+    ],
     ['$reminders', handler((reminders, entity) => reminders.list(entity))],
     ['$expiresAt', handler(async (reminders, entity) => (await reminders.expiresAt(entity)) ?? null)],
     ['$allReminders', handler((reminders, { shard }, page) => reminders.page(shard, page as PageRequest))],
@@ -104,7 +108,7 @@ function reminderHandler(options: SystemRequestsOptions, call: ReminderCall): Re
       return true;
     }
     // A write may outlast the caller's timeout, whose outcome is then unknown.
-    if (['$remind', '$forget', '$erase'].includes(envelope.method.name)) reply.stage = 'started';
+    if (['$remind', '$forget', '$erase', '$resolveReminder'].includes(envelope.method.name)) reply.stage = 'started';
     call(reminders, entity, payload, headers).then(
       (value) => {
         localSystem.handled();

@@ -5,7 +5,7 @@ import { workObservers } from '@actor/core/internal';
 import { backoffMs, pause, storageError } from '@actor/core/plugin';
 import type { Alarm } from './alarm.ts';
 import type { Calendar } from './calendar.ts';
-import { scheduleAfterFailure, scheduleAfterSuccess, type ScheduleState } from './schedule-state.ts';
+import { hasFailed, heldUpOccurrencesMax, scheduleAfterFailure, scheduleAfterSuccess, type ScheduleState } from './schedule-state.ts';
 import { Delivery } from './delivery.ts';
 import { concurrentDeliveriesMax, DeliveryPermits } from './delivery-permits.ts';
 import { ExpiryGroups } from './expiry-groups.ts';
@@ -133,11 +133,12 @@ export class Dispatcher {
       // Store the outcome before releasing the delivery permit. That limits the number of reminders that have
       // been handled but are not yet recorded as done. After a crash, all of those are sent again, and an
       // entity remembers only a limited number of deduplication keys to recognize them.
-      if (!isMissed) await this.#storeOutcome(alarm, this.#nextSchedule(alarm, reminder, failure));
+      if (!isMissed) await this.#storeOutcome(alarm, reminder, this.#nextSchedule(alarm, reminder, failure));
       this.#untrackDelivery(alarm);
       releasePermit();
       if (!isMissed) return;
       this.#recordFailedDelivery(alarm, failure);
+      if (alarm.failedDeliveries >= warnAfterFailedDeliveries) await this.#listAsFailed(alarm, reminder, failure);
       stores.index.handleFailedDelivery(alarm);
       const pauseMs = hasMetOutage(failure)
         ? backoffMs(outageBackoff, alarm.failedDeliveries)
@@ -251,9 +252,9 @@ export class Dispatcher {
     const observer = workObservers.get(runtime);
     if (observer === undefined || delivery?.withdrawn !== undefined) return;
     if (isMissed && failedDeliveries + 1 < warnAfterFailedDeliveries) return;
-    const hasFailed = error !== undefined && error.code !== 'ACTOR_REFUSED';
-    if (hasFailed) observer.onFailure({ type, id, at: message, error });
-    if (config.hooks?.isWorkflow !== true) observer.onReminder({ type, id, name, message, hasFailed });
+    const isFailure = error !== undefined && error.code !== 'ACTOR_REFUSED';
+    if (isFailure) observer.onFailure({ type, id, at: message, error });
+    if (config.hooks?.isWorkflow !== true) observer.onReminder({ type, id, name, message, hasFailed: isFailure });
   }
 
   /** Stops tracking a delivery whose outcome is stored, or that will be sent again. */
@@ -274,6 +275,21 @@ export class Dispatcher {
     this.#options.logger[level]({ err: error, entity, reminder }, message);
   }
 
+  /**
+   * Marks an occurrence whose entity keeps failing to start, or whose handler keeps meeting an outage. It uses no attempt.
+   * If the write fails, the next delivery repeats it.
+   */
+  async #listAsFailed({ shard, id, name }: Alarm, reminder: StoredReminder, error: ActorError): Promise<void> {
+    const { token, course } = reminder;
+    const { failure, isOfStore } = describeFailure(error);
+    if (hasFailed(course) || isOfStore || error.details['isStoreOutage'] === true) return;
+    const change = { id, name, token, occurrence: occurrenceKeyOf(reminder) };
+    await this.#options.stores
+      .get(shard)
+      ?.change({ ...change, course: { ...course, failure, isFailed: true } })
+      .catch(() => {});
+  }
+
   /** Returns the reminder's schedule state after a delivery, or undefined if the reminder is finished. */
   #nextSchedule(
     { id: entity, name: reminder }: Alarm,
@@ -282,39 +298,31 @@ export class Dispatcher {
   ): ScheduleState | undefined {
     const { runtime, calendar, logger } = this.#options;
     const nowMs = runtime.wallMs();
-    if (error === undefined) return scheduleAfterSuccess(course, recurrence, nowMs, calendar);
     const fields = { err: error, entity, reminder };
-    if (isActorError(error, 'ACTOR_REFUSED')) {
-      // ACTOR_REFUSED means that the handler deliberately declined the message, so the reminder counts as
-      // handled.
-      logger.debug(fields, 'a reminder was refused');
+    // ACTOR_REFUSED means that the handler deliberately declined the message, so the reminder counts as handled.
+    if (error === undefined || error.code === 'ACTOR_REFUSED') {
+      if (error !== undefined) logger.debug(fields, 'a reminder was refused');
+      if (course.heldUp === heldUpOccurrencesMax)
+        logger.warn(fields, `a failure held up ${course.heldUp} or more occurrences of a reminder; the rest were merged`);
       return scheduleAfterSuccess(course, recurrence, nowMs, calendar);
     }
-    const { remote } = error.details as {
-      readonly remote?: { readonly message?: string; readonly code?: unknown };
-    };
-    const code = remote?.code ?? error.code;
-    const isOfStore = typeof code === 'string' && code.startsWith('ACTOR_STORAGE_');
-    const failure = (remote?.message ?? error.message).slice(0, failureMessageMaxLength);
+    const { failure, isOfStore } = describeFailure(error);
     const next: ScheduleState = isActorError(error, 'ACTOR_UNKNOWN_MESSAGE')
       ? { ...course, failure, end: 'unknown' }
       : scheduleAfterFailure(course, recurrence, nowMs, calendar, failure, isOfStore);
-    if (next.againMs !== undefined) logger.debug(fields, 'a reminder failed and will be retried');
-    else {
-      // A recurring reminder may fail on every occurrence, so only its first failure is a warning.
-      const level = next.end !== undefined || course.failure === undefined ? 'warn' : 'debug';
-      logger[level](fields, 'a reminder failed, and this occurrence will not be retried');
-    }
+    const isNew = hasFailed(next) && !hasFailed(course);
+    if (isNew) logger.warn(fields, 'a reminder keeps failing, and is listed as failed work');
+    else logger.debug(fields, 'a reminder failed');
     return next;
   }
 
   /** Stores the outcome of a delivery, and retries for as long as this node has the reminder. */
-  async #storeOutcome(alarm: Alarm, course: ScheduleState | undefined): Promise<void> {
+  async #storeOutcome(alarm: Alarm, delivered: StoredReminder, course: ScheduleState | undefined): Promise<void> {
     const { stores, runtime, logger } = this.#options;
     const { shard, id, name, token } = alarm;
     while (stores.findReminder(alarm) !== undefined) {
       try {
-        await stores.get(shard)?.change({ id, name, token, course });
+        await stores.get(shard)?.change({ id, name, token, occurrence: occurrenceKeyOf(delivered), course });
         return;
       } catch (error) {
         const message = 'failed to store the outcome of a reminder; retrying';
@@ -324,6 +332,15 @@ export class Dispatcher {
       }
     }
   }
+}
+
+function describeFailure(error: ActorError): { readonly failure: string; readonly isOfStore: boolean } {
+  const { remote } = error.details as { readonly remote?: { readonly message?: string; readonly code?: unknown } };
+  const code = remote?.code ?? error.code;
+  return {
+    failure: (remote?.message ?? error.message).slice(0, failureMessageMaxLength),
+    isOfStore: typeof code === 'string' && code.startsWith('ACTOR_STORAGE_'),
+  };
 }
 
 /** Removes the trace context from a recurring reminder, because the trace that set it would otherwise never end. */

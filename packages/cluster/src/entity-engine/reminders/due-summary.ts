@@ -1,7 +1,7 @@
 // Summarizes an entity's reminders for the store's index: the next due time, and the counts.
 
 import type { Wake } from '@actor/core/plugin';
-import { nextSendMs } from './schedule-state.ts';
+import { hasFailed, nextSendMs } from './schedule-state.ts';
 import { type RemindersByName, expiryReminder, type StoredReminder } from './reminder.ts';
 
 export const farFutureMs: number = Number.MAX_SAFE_INTEGER;
@@ -16,7 +16,7 @@ export function summarizeReminders(
     dueMs = Math.min(dueMs, Math.floor(nextSendMs(reminder.course) ?? farFutureMs));
     setMs = Math.max(setMs, Math.floor(scheduledAtMs(reminder, nowMs)));
     if (name !== expiryReminder.name) count += 1;
-    if (reminder.course.end !== undefined) failed += 1;
+    if (hasFailed(reminder.course)) failed += 1;
   }
   return { shard, dueMs, setMs, count, failed, notes };
 }

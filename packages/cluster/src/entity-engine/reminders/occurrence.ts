@@ -6,11 +6,13 @@ import { isDeepStrictEqual } from 'node:util';
 
 import {
   applyChange,
+  occurrenceKeyOf,
   type RemindersByName,
   type ReminderChange,
   type StoredReminder,
   type SetReminderContext,
 } from './reminder.ts';
+import { scheduleExtraAttempt } from './schedule-state.ts';
 
 /** Returns the change to apply and store, given the entity's current reminders. */
 function resolveReminderChange(
@@ -28,14 +30,20 @@ function resolveReminderChange(
   // `forget` (which has no `token`) and the deletion of the entity (which has a `renewal`) remove `next` too.
   if (known.next === undefined || token !== known.token || renewal !== undefined) return change;
   const isOccurrenceDone =
-    course === undefined || course.end !== undefined || course.lastMs === known.course.dueMs;
+    course === undefined ||
+    course.end !== undefined ||
+    (course.lastMs === known.course.dueMs && course.heldUp === undefined);
   return isOccurrenceDone ? { id, name, set: known.next } : change;
 }
 
 /** Returns a copy of the reminders with the changes applied. */
 export function remindersAfter(stored: RemindersByName, changes: readonly ReminderChange[]): RemindersByName {
   const reminders = new Map(stored);
-  for (const change of changes) applyChange(reminders, resolveReminderChange(reminders, change));
+  for (const change of changes) {
+    const known = change.name === undefined ? undefined : reminders.get(change.name);
+    if (change.occurrence === undefined || (known && occurrenceKeyOf(known)) === change.occurrence)
+      applyChange(reminders, resolveReminderChange(reminders, change));
+  }
   return reminders;
 }
 
@@ -44,10 +52,13 @@ function mergeReminder(
   set: StoredReminder,
   { nowMs, isStarting }: SetReminderContext,
 ): StoredReminder {
-  if (known.course.end !== undefined) return set;
-  // If the cron schedule is unchanged, no merge is needed, because `applyChange` preserves the current
-  // occurrence.
-  if (set.cron !== undefined && set.cron === known.cron && set.timezone === known.timezone) return set;
+  // If the cron schedule is unchanged, `applyChange` preserves the current occurrence, unless it has ended.
+  const isSameCron = set.cron !== undefined && set.cron === known.cron && set.timezone === known.timezone;
+  if (known.course.end !== undefined && isSameCron) {
+    const course = scheduleExtraAttempt(known.course, nowMs) ?? set.course;
+    return { ...set, token: known.token, renewal: set.token, course };
+  }
+  if (known.course.end !== undefined || isSameCron) return set;
   const isSameTime = hasSameAbsoluteTime(set, known);
   if (isSameTime && set.message === known.message && isDeepStrictEqual(set.payload, known.payload))
     return { ...set, token: known.token, renewal: set.token, course: known.course };

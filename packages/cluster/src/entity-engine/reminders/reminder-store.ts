@@ -46,8 +46,6 @@ export interface SharedReminderIndex {
    */
   reserveDueSoonSlot(dueMs: number): boolean;
   releaseDueSoonSlot(): void;
-  /** Returns whether the actor has a message with this name. */
-  hasMessage(message: string): boolean;
 }
 
 const clockScanPageSize = 500;
@@ -118,23 +116,18 @@ export class ReminderStore {
 
   /**
    * Yields, page by page, the reminders that appear to have been set after `nowMs`. They were set by a clock that was
-   * ahead, so their due times may need correcting.
+   * ahead, so their due times may need correcting. It also yields the failed ones, which a deploy may have fixed.
    */
-  async *remindersSetAfter(nowMs: number): AsyncIterable<readonly ReminderEntry[]> {
-    if (this.#reminderTotals.setMs <= nowMs + clockToleranceMs) return;
+  async *remindersToRecheck(nowMs: number): AsyncIterable<readonly ReminderEntry[]> {
+    const needsCheck = ({ setMs, failed }: Pick<ShardTally, 'setMs' | 'failed'>): boolean =>
+      setMs > nowMs + clockToleranceMs || failed > 0;
+    if (!needsCheck(this.#reminderTotals)) return;
     let after: string | undefined;
     do {
       const { hits, next } = await this.#queryDuePage(after, clockScanPageSize);
-      const entries: ReminderEntry[] = [];
-      for (const { key, ...times } of hits) {
-        if (times.wake.setMs <= nowMs + clockToleranceMs) continue;
-        const id = this.#idOf(key);
-        // Load an entity with failed reminders into memory. A reminder may have failed because the actor
-        // lacked its message, and a deployment may have added that message since.
-        if (times.wake.failed > 0) this.addDueEntity(id, times);
-        entries.push(...toReminderEntries(id, decodeReminders(times, this.#index.store)));
-      }
-      yield entries;
+      yield hits.flatMap(({ key, ...times }) =>
+        needsCheck(times.wake) ? toReminderEntries(this.#idOf(key), decodeReminders(times, this.#index.store)) : [],
+      );
       after = next;
     } while (after !== undefined);
   }
@@ -266,10 +259,7 @@ export class ReminderStore {
 
   #isDueSoon({ wake, reminders }: ReminderSnapshot): boolean {
     if (wake === undefined || reminders.size === 0 || this.#isClosed) return false;
-    if (wake.dueMs <= this.#index.lookaheadEndMs) return true;
-    const isKnownNow = ({ course, message }: ReminderEntry[2]): boolean =>
-      course.end === 'unknown' && this.#index.hasMessage(message);
-    return wake.failed > 0 && [...reminders.values()].some(isKnownNow);
+    return wake.dueMs <= this.#index.lookaheadEndMs;
   }
 
   #evictRecord(record: ReminderRecord): void {

@@ -54,6 +54,8 @@ export interface ReminderChange {
    * If set, the change applies only if the reminder has not been set again since this token was read from it.
    */
   readonly renewal?: string | undefined;
+  /** If set, the change applies only while this is the reminder's {@link occurrenceKeyOf}. It is never stored. */
+  readonly occurrence?: string | undefined;
   readonly set?: StoredReminder | undefined;
   readonly course?: ScheduleState | undefined;
   /**
@@ -79,7 +81,7 @@ export interface ReminderCounts {
  * Returns the deduplication key of the reminder's current occurrence. An entity that saves its state uses it
  * to handle the occurrence only once.
  */
-export const occurrenceKeyOf = ({ token, course }: StoredReminder): string =>
+export const occurrenceKeyOf = ({ token, course }: Pick<StoredReminder, 'token' | 'course'>): string =>
   reminderKey(token, course.knownMs ?? course.dueMs);
 
 /** Returns the result of {@link occurrenceKeyOf} that a stored deduplication key contains, if any. */

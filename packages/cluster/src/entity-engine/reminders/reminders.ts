@@ -3,7 +3,7 @@
 
 import type { Headers, Reminder } from '@actor/core';
 import { yieldIfDue } from '@actor/core/internal';
-import type { ReminderPage, ReminderRequest } from '@actor/core/internal';
+import type { FailedReminderRequest, ReminderPage, ReminderRequest } from '@actor/core/internal';
 import { requireText } from '@actor/core/plugin';
 import type { EntityLocation, Shard } from '../shards/shard.ts';
 import { ReminderScheduler } from './scheduler.ts';
@@ -17,16 +17,18 @@ import {
   type ReminderCounts,
   createErasureChanges,
   expiryReminder,
+  occurrenceKeyOf,
   renewalTokenOf,
 } from './reminder.ts';
 import { ReminderList } from './reminder-list.ts';
 import { ReminderStores, type ReminderStoresOptions } from './reminder-stores.ts';
 import { ReminderFactory, type ReminderFactoryOptions, type SetReminderAttempt } from './reminder-factory.ts';
+import { scheduleExtraAttempt } from './schedule-state.ts';
 import { toCurrentMessage, whyUndeliverable } from './reminder-message.ts';
 
 export interface RemindersOptions
   extends
-    Omit<ReminderStoresOptions, 'hasMessage' | 'onOpened'>,
+    Omit<ReminderStoresOptions, 'onOpened'>,
     Pick<DispatcherOptions, 'mayActivate' | 'send' | 'onOutcomeStored'>,
     Pick<ExpiryCheckerOptions, 'expiry'>,
     Pick<ReminderFactoryOptions, 'copy'> {}
@@ -50,11 +52,9 @@ export class Reminders implements EntityRemindersContext {
     const mayActivate = (shard: number): boolean => options.gate.isOpen && options.mayActivate(shard);
     const whyUnknown = (message: string): string | undefined =>
       message === expiryReminder.message ? undefined : whyUndeliverable(protocol, message);
-    const hasMessage = (message: string): boolean => whyUnknown(message) === undefined;
     const calendar = new Calendar();
     const stores = new ReminderStores({
       ...options,
-      hasMessage,
       onOpened: (shard, store) => this.scheduler.watchShard(shard, store),
     });
     const common = { ...options, stores, calendar, mayActivate };
@@ -76,7 +76,7 @@ export class Reminders implements EntityRemindersContext {
         options.send(id, { ...reminder, message, payload }, delivery);
       },
     });
-    this.scheduler = new ReminderScheduler({ ...common, hasMessage, dispatcher: this.dispatcher });
+    this.scheduler = new ReminderScheduler({ ...common, dispatcher: this.dispatcher });
   }
 
   /**
@@ -131,6 +131,20 @@ export class Reminders implements EntityRemindersContext {
   async forget({ id, shard }: EntityLocation, name: string): Promise<void> {
     requireText('name', name);
     await this.stores.change(shard, { id, name });
+  }
+
+  /** Retries or discards a failed occurrence. Resolves with false if it is no longer the reminder's current one. */
+  async resolve(
+    { id, shard }: EntityLocation,
+    { name, occurrence, discards }: FailedReminderRequest,
+  ): Promise<boolean> {
+    const reminder = (await (await this.stores.open(shard)).read(id)).get(name);
+    if (reminder === undefined || occurrenceKeyOf(reminder) !== occurrence) return false;
+    const course = discards
+      ? this.factory.createChangeForHandledReminder(id, name, reminder).course
+      : (scheduleExtraAttempt(reminder.course, this.options.runtime.wallMs()) ?? reminder.course);
+    await this.stores.change(shard, { id, name, token: reminder.token, occurrence, course });
+    return true;
   }
 
   /** Removes the entity's reminders of a subject, without activating the entity. */

@@ -1,5 +1,8 @@
 // Pure functions that compute a reminder's schedule state: when it is due, and what follows after it was
 // handled or has failed. The caller passes in the current time.
+//
+// An occurrence stays current until it is handled or discarded. The later ones wait behind it, and take no space,
+// because the cron expression yields them.
 
 import { ActorError, type ReminderTime } from '@actor/core';
 import { backoffMs, messageOf, optionRules as rules, OptionTable } from '@actor/core/plugin';
@@ -26,9 +29,13 @@ export interface ScheduleState {
   readonly failures?: number | undefined;
   /** The error message of the last failed attempt. */
   readonly failure?: string | undefined;
+  /** True if the occurrence is listed as failed, whatever the number of attempts. */
+  readonly isFailed?: boolean | undefined;
+  /** The position of this occurrence among those that a failed one has held up, starting at 1. */
+  readonly heldUp?: number | undefined;
   /**
-   * Set when the reminder has failed permanently: `failed` for a failing handler, `unknown` if the actor has
-   * no such message.
+   * Set when only a deploy, a move or an operator causes another attempt: `failed` for a failing handler, `unknown` if
+   * the actor has no such message.
    */
   readonly end?: 'failed' | 'unknown' | undefined;
   /**
@@ -44,12 +51,13 @@ export interface Recurrence {
   readonly timezone?: string | undefined;
 }
 
-/**
- * The maximum number of attempts to handle one occurrence of a reminder. With a backoff that doubles from
- * five seconds, they span 43 minutes.
- */
+/** The attempts of a one-time reminder. With a backoff that doubles from five seconds, they span 43 minutes. */
 const reminderAttemptsMax = 10;
-const retryBackoff = { minMs: 5_000, maxMs: Infinity };
+/** An occurrence is listed as failed after this many attempts, which span 75 seconds. */
+const unlistedAttemptsMax = 5;
+const retryBackoff = { minMs: 5_000, maxMs: 3_600_000 };
+/** How many of the occurrences that a failure has held up are delivered. The last of them stands for all the rest. */
+export const heldUpOccurrencesMax = 100;
 /**
  * The limit for a backward clock jump that a recurring reminder waits out. If the clock is set back to
  * shortly before the reminder's last occurrence, the reminder waits for its next occurrence as usual. If the
@@ -124,26 +132,36 @@ export function readTime(at: unknown, nowMs: number, path: string): number {
   return atMs;
 }
 
-/** Returns when the reminder is to be sent, or undefined if it has failed permanently. */
+/** Returns when the reminder is to be sent, or undefined if no attempt is planned. */
 export function nextSendMs({ dueMs, againMs, end }: ScheduleState): number | undefined {
   return end === undefined ? (againMs ?? dueMs) : undefined;
 }
 
+/** Returns true if the current occurrence is counted and listed as failed. */
+export const hasFailed = ({ end, isFailed, failures = 0 }: ScheduleState): boolean =>
+  end !== undefined || isFailed === true || failures >= unlistedAttemptsMax;
+
+export const hasUsedAllAttempts = ({ end, failures = 0 }: ScheduleState): boolean =>
+  end === 'failed' || failures >= reminderAttemptsMax;
+
 /**
  * Returns the schedule state after a successful delivery, or undefined if the reminder doesn't recur. Missed
- * occurrences are skipped. If this node can't parse the cron expression or timezone, which another node may
- * have accepted, the reminder is marked as failed.
+ * occurrences are skipped, unless a failure has held them up. If this node can't parse the cron expression or timezone,
+ * which another node may have accepted, the reminder is marked as failed.
  */
 export function scheduleAfterSuccess(
-  { dueMs }: ScheduleState,
+  course: ScheduleState,
   recurrence: Recurrence,
   nowMs: number,
   calendar: Calendar,
 ): ScheduleState | undefined {
   if (recurrence.cron === undefined) return undefined;
+  const { dueMs, againMs, heldUp = 0 } = course;
+  const catchesUp = (heldUp > 0 || againMs !== undefined || hasFailed(course)) && heldUp < heldUpOccurrencesMax;
   try {
-    const nextMs = nextOccurrence(dueMs, recurrence, nowMs, calendar);
-    return nextMs === undefined ? undefined : { dueMs: nextMs, lastMs: dueMs };
+    const nextMs = nextOccurrence(dueMs, recurrence, catchesUp ? Math.min(dueMs, nowMs) : nowMs, calendar);
+    if (nextMs === undefined) return undefined;
+    return { dueMs: nextMs, lastMs: dueMs, ...(nextMs <= nowMs && { heldUp: heldUp + 1 }) };
   } catch (error) {
     return { dueMs, failure: messageOf(error), end: 'failed' };
   }
@@ -151,7 +169,7 @@ export function scheduleAfterSuccess(
 
 /**
  * Returns the schedule state after a failed attempt. The reminder is retried with exponential backoff. A
- * recurring reminder moves on to its next occurrence instead if that is due before the retry.
+ * recurring reminder has no last attempt, and is also retried at each of its scheduled times.
  * @param isOfStore - true if the store has rejected the handler's write. Such a failure never uses up the last attempt.
  */
 export function scheduleAfterFailure(
@@ -171,20 +189,25 @@ export function scheduleAfterFailure(
   }
   const failures = Math.min((course.failures ?? 0) + 1, isOfStore ? reminderAttemptsMax - 1 : Infinity);
   const againMs = Math.ceil(nowMs + backoffMs(retryBackoff, failures));
-  const next = scheduleAfterSuccess(course, recurrence, nowMs, calendar);
-  if (next !== undefined && (failures >= reminderAttemptsMax || next.dueMs <= againMs))
-    return { ...next, failure };
-  const { dueMs, knownMs, setMs, lastMs: before } = course;
-  const failed = { dueMs, knownMs, setMs, lastMs: before, failures, failure };
-  return failures >= reminderAttemptsMax ? { ...failed, end: 'failed' } : { ...failed, againMs };
+  const { before: _before, end: _end, againMs: _againMs, ...rest } = planned;
+  const failed = { ...rest, failures, failure };
+  if (recurrence.cron === undefined)
+    return failures >= reminderAttemptsMax ? { ...failed, end: 'failed' } : { ...failed, againMs };
+  const next = scheduleAfterSuccess({ dueMs: course.dueMs }, recurrence, nowMs, calendar);
+  return { ...failed, againMs: next?.end === undefined ? Math.min(againMs, next?.dueMs ?? againMs) : againMs };
 }
 
 /**
- * Returns the schedule state with an extra attempt that is due now, or undefined if the reminder is not in a backoff. That
- * attempt changes neither the count nor the time of the next retry, so restarts don't shift the end of the retries.
+ * Returns the schedule state with an extra attempt that is due now, or undefined if the reminder has neither ended nor is
+ * in a backoff. In a backoff, that attempt changes neither the count nor the time of the next retry, so restarts don't
+ * shift the end of the retries.
  */
-export function scheduleExtraAttempt(course: ScheduleState, nowMs: number): ScheduleState | undefined {
+export function scheduleExtraAttempt(
+  { end, ...course }: ScheduleState,
+  nowMs: number,
+): ScheduleState | undefined {
   const { dueMs, againMs = nowMs, plannedMs = againMs } = course;
+  if (end !== undefined) return { ...course, againMs: Math.max(dueMs, Math.floor(nowMs)), isFailed: true };
   return againMs > nowMs && dueMs <= nowMs ? { ...course, againMs: Math.floor(nowMs), plannedMs } : undefined;
 }
 

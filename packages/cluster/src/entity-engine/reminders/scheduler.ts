@@ -12,14 +12,12 @@ import {
   scheduleExtraAttempt,
 } from './schedule-state.ts';
 import type { Dispatcher, DispatcherOptions } from './dispatcher.ts';
-import type { ReminderEntry, StoredReminder } from './reminder.ts';
+import { occurrenceKeyOf, type ReminderEntry } from './reminder.ts';
 import type { ReminderStore } from './reminder-store.ts';
 import type { TypeContext } from '../context/type-context.ts';
 
 export interface ReminderSchedulerOptions
   extends TypeContext, Pick<DispatcherOptions, 'stores' | 'calendar' | 'mayActivate'> {
-  /** Returns whether the actor can handle a message with this stored name. */
-  readonly hasMessage: (message: string) => boolean;
   readonly dispatcher: Dispatcher;
 }
 
@@ -173,7 +171,7 @@ export class ReminderScheduler {
     let nextMs = Infinity;
     for (const [id, name, reminder] of store.all()) {
       const { token } = reminder;
-      const atMs = this.#nextSendTimeMs(reminder) ?? Infinity;
+      const atMs = nextSendMs(reminder.course) ?? Infinity;
       nextMs = Math.min(nextMs, atMs);
       if (atMs > untilMs || this.#alarms.has(token)) continue;
       due.push([atMs, { shard, id, name, token, failedDeliveries: 0 }]);
@@ -182,20 +180,11 @@ export class ReminderScheduler {
     return due;
   }
 
-  /**
-   * Returns when to send a reminder. A reminder that failed because the actor lacked its message is sent
-   * again as soon as a deployment has added that message.
-   */
-  #nextSendTimeMs({ message, course }: StoredReminder): number | undefined {
-    if (course.end === 'unknown' && this.#options.hasMessage(message)) return course.dueMs;
-    return nextSendMs(course);
-  }
-
   /** Sets a timer for an alarm, or leaves it to a later check if it is not due soon. */
   #scheduleAlarm(alarm: Alarm): void {
     const { runtime, mayActivate, stores } = this.#options;
     const reminder = stores.findReminder(alarm);
-    const atMs = reminder && this.#nextSendTimeMs(reminder);
+    const atMs = reminder && nextSendMs(reminder.course);
     const waitMs = (atMs ?? Infinity) - runtime.wallMs();
     // Leave the reminder to the next periodic check if the clock has just jumped forward, or if the
     // reminder's time may still be corrected.
@@ -238,7 +227,7 @@ export class ReminderScheduler {
     this.#storesBeingScanned.add(store);
     try {
       await this.#correctEachSchedule(shard, store, store.all(), jumpMs);
-      for await (const page of store.remindersSetAfter(runtime.wallMs())) {
+      for await (const page of store.remindersToRecheck(runtime.wallMs())) {
         if (this.#isStopped || stores.get(shard) !== store) return;
         await this.#correctEachSchedule(shard, store, page, jumpMs);
         await yieldIfDue(runtime);
@@ -273,7 +262,8 @@ export class ReminderScheduler {
         continue;
       }
       if (correction === course.before) this.#schedulesAwaitingCorrection.add(course);
-      const change = store.change({ id, name, token, course: correction }).catch((error: unknown) => {
+      const occurrence = occurrenceKeyOf({ token, course });
+      const change = store.change({ id, name, token, occurrence, course: correction }).catch((error: unknown) => {
         this.#uncorrectedShards.add(shard);
         logger.debug(
           { err: error, shard },
