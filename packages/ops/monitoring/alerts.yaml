@@ -59,7 +59,13 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $value }} reminders of {{ $labels.entities }} failed and will not be retried.'
+          summary: '{{ $value }} reminders of {{ $labels.entities }} keep failing. Run "actor-ops work list --failed".'
+      - alert: ActorQueuedInputsFailed
+        expr: sum by (entities) (actor_inputs_failed) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $value }} inputs of {{ $labels.entities }} cannot start. Run "actor-ops work list --failed".'
       - alert: ActorOutboxBacklogOld
         expr: max by (entities) (actor_outbox_oldest_seconds) > 300
         for: 1m
@@ -72,14 +78,14 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $value }} outbox messages in the store of {{ $labels.store }} failed and will not be retried. Run "actor-ops outbox".'
+          summary: '{{ $value }} outbox messages in the store of {{ $labels.store }} failed and will not be retried. Run "actor-ops work list --failed".'
       - alert: ActorWorkflowRunsStuck
         # One node reports all runs. The range covers the gap while another node takes over the reporting.
         expr: max by (workflow) (max_over_time(actor_workflow_runs{state="stuck"}[3m])) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $value }} runs of {{ $labels.workflow }} are stuck. Run "actor-ops workflows" to see why.'
+          summary: '{{ $value }} runs of {{ $labels.workflow }} are stuck. Run "actor-ops work list --failed".'
       - alert: ActorEntitiesUnreadable
         expr: sum by (entities) (actor_entities_unreadable) > 0
         for: 1m

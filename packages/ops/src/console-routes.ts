@@ -34,6 +34,7 @@ export const consolePermissions: Readonly<Record<RequestName, AdminRight>> = {
   reliableCall: 'call',
   remind: 'call',
   forget: 'call',
+  resolveReminder: 'call',
   retryMessage: 'call',
   retryDeadLetter: 'call',
   deleteDeadLetter: 'call',
@@ -137,7 +138,7 @@ function rejectDuplicateRequest(once: unknown, seenRequestIds: Set<string>): Adm
 /** Returns the fields of a request that are safe to log. Payloads and search values are left out. */
 function pickAuditLogFields(
   request: RequestName,
-  { kind, id, message, name, store, messageId, subject }: Readonly<Record<string, unknown>>,
+  { kind, id, message, name, store, messageId, subject, discards }: Readonly<Record<string, unknown>>,
 ): AuditFields {
   const named = request === 'collection' ? { collection: name } : { reminder: name };
   const workOf = request === 'findWork' || request === 'eraseWork' ? subject : undefined;
@@ -149,6 +150,7 @@ function pickAuditLogFields(
     store,
     messageId,
     workOf,
+    ...(request === 'resolveReminder' && { action: discards === true ? 'discard' : 'retry' }),
   });
   return Object.fromEntries(
     fields.flatMap(([key, value]) => (typeof value === 'string' ? [[key, value]] : [])),

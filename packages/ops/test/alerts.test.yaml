@@ -58,6 +58,7 @@ tests:
     input_series:
       - { series: 'actor_reminders_failed{instance="a", entities="order"}', values: '2+0x80' }
       - { series: 'actor_entities_unreadable{instance="a", entities="order"}', values: '5+0x80' }
+      - { series: 'actor_inputs_failed{instance="a", entities="hooks"}', values: '2+0x80' }
       - { series: 'actor_reminders_failed{instance="b", entities="order"}', values: '1+0x80' }
       - {
           series: 'actor_ask_duration_seconds_count{instance="a", protocol="cart", message="add", code="ok"}',
@@ -114,7 +115,14 @@ tests:
         alertname: ActorRemindersFailed
         exp_alerts:
           - exp_labels: { severity: warning, entities: order }
-            exp_annotations: { summary: 3 reminders of order failed and will not be retried. }
+            exp_annotations:
+              { summary: '3 reminders of order keep failing. Run "actor-ops work list --failed".' }
+      - eval_time: 15m
+        alertname: ActorQueuedInputsFailed
+        exp_alerts:
+          - exp_labels: { severity: warning, entities: hooks }
+            exp_annotations:
+              { summary: '2 inputs of hooks cannot start. Run "actor-ops work list --failed".' }
       - eval_time: 15m
         alertname: ActorEntitiesUnreadable
         exp_alerts:
@@ -193,7 +201,7 @@ tests:
         alertname: ActorWorkflowRunsStuck
         exp_alerts:
           - exp_labels: { severity: warning, workflow: order }
-            exp_annotations: { summary: '20 runs of order are stuck. Run "actor-ops workflows" to see why.' }
+            exp_annotations: { summary: '20 runs of order are stuck. Run "actor-ops work list --failed".' }
       - { eval_time: 12m, alertname: ActorWorkflowRunsStuck, exp_alerts: [] }
 
   # The oldest message for an account keeps waiting, while the mail backlog is worked off.
@@ -225,5 +233,5 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, store: order }
             exp_annotations:
-              summary: '3 outbox messages in the store of order failed and will not be retried. Run "actor-ops outbox".'
+              summary: '3 outbox messages in the store of order failed and will not be retried. Run "actor-ops work list --failed".'
       - { eval_time: 7m, alertname: ActorOutboxDeadLetters, exp_alerts: [] }

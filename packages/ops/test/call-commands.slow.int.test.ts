@@ -1,6 +1,17 @@
 // Tests `entities call`, `workflows start`, and the filters for a run's user and label.
 
-import { actor, ask, durable, memoryStateStore, message, protocol, refuse, tell, view } from '@actor/core';
+import {
+  actor,
+  ask,
+  durable,
+  memoryStateStore,
+  message,
+  protocol,
+  refusals,
+  refuse,
+  tell,
+  view,
+} from '@actor/core';
 import { workflow, workflows } from '@actor/workflow';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
@@ -194,4 +205,78 @@ test("the work command lists and erases a subject's work, for users with the per
     state: 'done',
   });
   expect((await command('work erase')).code).toBe(2);
+});
+
+test('the work command lists, retries and discards failed work of every kind, singly or in bulk', async () => {
+  const { command, repairs, cluster, lines } = await start();
+  const Plan = protocol('plan', {
+    renew: tell(),
+    pass: ask(),
+    take: tell(undefined, refusals<{ closed: void }>()),
+  });
+  const handled: string[] = [];
+  let isBroken = true;
+  const plan = durable(Plan, {
+    on: {
+      renew(ctx) {
+        if (isBroken) throw new Error('no price');
+        handled.push(`renew ${ctx.entityId}`);
+        ctx.forget('renew');
+      },
+      pass: (ctx) => ctx.outbox(Plan, 'inbox').tell.take(),
+      take() {
+        if (isBroken) throw refuse(Plan, 'closed');
+        handled.push('take');
+      },
+    },
+  });
+  const plans = cluster.entities(plan, { store: memoryStateStore(), stateLoss: 'accepted' });
+  for (const id of ['ann', 'bob']) await plans.remind(id, 'renew', { cron: '* * * * * *' }, message('renew'));
+  await plans.get('ann').ask.pass();
+  await repairs.get('r').start(0);
+  const list = async (filter = '') => (await command(`work list --failed ${filter}`.trim(), 'bob')).out;
+  await expect
+    .poll(list, { timeout: 20_000 })
+    .toContain('Failed: 2 reminders, 1 dead letter and 1 stuck run.');
+  expect(await list('--error=PRICE')).toMatch(
+    /^(reminder +plan\/\w+#renew .*Z +no price\n){2}Failed: 2 reminders/,
+  );
+  expect(await list('--kind=dead-letter')).toMatch(
+    /^dead-letter +plan\/inbox#\d+\..* take from plan\/ann +refused: closed\n/,
+  );
+  expect(await list('--type=repair')).toMatch(/^run +repair\/r .*no limit\nFailed: 1 stuck run/);
+  expect((await command('work list --failed')).code).toBe(1);
+
+  expect(await command('work discard --all')).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining('--yes'),
+  });
+  expect((await command('work discard --all --dry-run')).out).toContain(
+    'would discard 2 reminders, 1 dead letter and',
+  );
+  expect(await command('work retry --all --yes', 'bob')).toMatchObject({
+    code: 1,
+    out: expect.stringContaining('4 failed'),
+  });
+  for (const line of [
+    'retry',
+    'retry plan',
+    'retry plan/ann --all',
+    'discard --all --kind=x',
+    'erase ann --failed',
+  ])
+    expect((await command(`work ${line}`)).code).toBe(2);
+  expect(await command('work retry plan/eve')).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('not in the list'),
+  });
+
+  expect(await command('work discard repair/r')).toMatchObject({ code: 0, out: '1 discarded.\n' });
+  await expect.poll(async () => (await repairs.get('r').status()).state).toBe('cancelled');
+  expect(await command('work retry plan/ann#renew')).toMatchObject({ code: 0, out: '1 retried.\n' });
+  expect(JSON.stringify(lines)).toContain('"reminder":"renew","action":"retry"');
+  isBroken = false;
+  expect((await command('work retry --all --yes')).code).toBe(0);
+  await expect.poll(() => handled.toSorted(), { timeout: 5_000 }).toEqual(['renew ann', 'renew bob', 'take']);
+  expect(await command('work list --failed')).toMatchObject({ code: 0, out: 'No failed work.\n' });
 });

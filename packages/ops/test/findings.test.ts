@@ -54,7 +54,7 @@ describe('cluster findings', () => {
   test('failed reminders are summed over all nodes', () => {
     const entities = [{ kind: 'order', count: 0, failedReminders: 2 }];
     const nodes = nodeIds.map((_, index) => node(index, 0, nodeIds, { entities }));
-    expect(findingTexts(cluster(0, nodes))).toEqual(['6 reminders of order failed and will not be retried']);
+    expect(findingTexts(cluster(0, nodes))).toEqual(['6 reminders of order keep failing']);
   });
 
   test('a pending upgrade is a note, which names the nodes that the deploy has not reached', () => {

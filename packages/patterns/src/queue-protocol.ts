@@ -53,6 +53,8 @@ export type JobRange = { readonly after: string | undefined; readonly limit: num
 /** `older` asks the sender to check its stamp against the entity's clock, and to send the input again. */
 type AddRefusals = { full: void; older: { nowMs: number } };
 type Erasure = { readonly owner: Owner; readonly after: string | undefined };
+type FailedInput = { readonly runId: string; readonly subject: string | undefined; readonly error: string };
+type Resolution = { readonly runId: string; readonly discards: boolean };
 export type InputCount = { readonly count: number; readonly next: string | undefined };
 
 export type QueueMessages = HolderMessages & {
@@ -66,6 +68,10 @@ export type QueueMessages = HolderMessages & {
   erase: AskSpec<Erasure, string | undefined>;
   /** Counts an owner's inputs in one page. */
   count: AskSpec<Erasure, InputCount>;
+  /** Replies with the input that can't start, if there is one. */
+  failed: AskSpec<void, FailedInput | undefined>;
+  /** An operator retries or discards that input. The reply is false if it has started or is gone. */
+  resolveFailed: AskSpec<Resolution, boolean>;
   deleteCleared: TellSpec<void>;
   /** The payload counts the firings of the reminder since the queue last advanced. */
   wake: TellSpec<number | undefined>;
@@ -94,6 +100,8 @@ export function queueProtocol(
     clear: ask(),
     erase: ask<Erasure, string | undefined>(),
     count: ask<Erasure, InputCount>(),
+    failed: ask<void, FailedInput | undefined>(),
+    resolveFailed: ask<Resolution, boolean>(),
     deleteCleared: tell(),
     wake: tell<number | undefined>(),
     ended: tell<RunEnded>(),

@@ -3,6 +3,7 @@
 import { ActorError, collection, type DurableContext, message, type Protocol } from '@actor/core';
 import { messageOf } from '@actor/core/plugin';
 import type { WorkflowMessages } from '@actor/workflow';
+import type { FailedInputs } from './failed-inputs.ts';
 import { type Holder, type HolderChecks, reminderTimeAfter } from './holder-checks.ts';
 import { deletionsPerWriteMax, idleQueueKeepMs, itemKeyOf } from './hosting.ts';
 import { isOlder, outboxStampOf, type Stamp } from './input-order.ts';
@@ -50,7 +51,11 @@ export interface State {
   newest?: Stamp & { runId: string };
 }
 
-export type Args = QueueSettings & { readonly checks: HolderChecks; randomId(): string };
+export type Args = QueueSettings & {
+  readonly checks: HolderChecks;
+  readonly failedInputs: FailedInputs;
+  randomId(): string;
+};
 type Context = DurableContext<QueueMessages, State, Args>;
 
 const Waiting = collection<Job>('waiting');
@@ -245,6 +250,7 @@ export async function advance(ctx: Context, firings = 0): Promise<void> {
 
 export function setTimers(ctx: Context, firings = 0): void {
   const { state } = ctx;
+  ctx.args.failedInputs.record(ctx.entityId, state.current?.startError !== undefined);
   ctx.deleteAfter(isIdle(state) ? idleQueueKeepMs : null);
   if (isIdle(state)) ctx.forget('retry');
   else ctx.remind('retry', reminderTimeAfter(firings), message('wake', firings + 1));

@@ -1,4 +1,4 @@
-// Finds and erases the inputs of one owner in the queues of `oneAtATime` and `debounce`.
+// Finds and erases the inputs of one owner in the queues of `oneAtATime` and `debounce`, and lists those that can't start.
 
 import type { ClusterManager, PendingWork, WorkScan } from '@actor/cluster';
 import { type ActorRef, type Protocol, reliable } from '@actor/core';
@@ -25,14 +25,29 @@ async function countInputs(queue: QueueRef, owner: Owner, call: WaitOptions): Pr
   return total;
 }
 
-/** Returns the scan of `cluster.findWork` and `cluster.eraseWork`. A page covers one page of queues. */
+/** Returns the queues' part of a search for work. A page covers one page of queues. */
 export function createInputScan(cluster: ClusterManager, Queue: Protocol<QueueMessages>): WorkScan {
-  return async ({ subject, after, erases, timeoutMs }) => {
+  return async ({ subject, isFailed, after, erases, timeoutMs }) => {
     const queues = cluster.entities<typeof Queue, QueueFields>(Queue);
-    const [owner, call] = [{ startedBy: subject }, { timeoutMs }];
+    const call = { timeoutMs };
     const { items, next } = await queues.find({ after }, call);
     const found = items.map(async ({ id, isIdle }): Promise<PendingWork[]> => {
-      const count = isIdle === true ? 0 : await countInputs(queues.get(id), owner, call);
+      if (isIdle === true) return [];
+      if (isFailed || subject === undefined) {
+        const input = await queues.get(id).ask.failed(undefined, call);
+        if (input === undefined || (subject ?? input.subject) !== input.subject) return [];
+        return [
+          {
+            kind: 'inputs',
+            type: Queue.name,
+            id,
+            count: 1,
+            failure: { error: input.error, key: input.runId },
+          },
+        ];
+      }
+      const owner = { startedBy: subject };
+      const count = await countInputs(queues.get(id), owner, call);
       if (count === 0) return [];
       if (erases) await eraseInputs(queues.get(id), owner, call);
       return [{ kind: 'inputs', type: Queue.name, id, count }];

@@ -28,6 +28,7 @@ import {
   toTaggedJson,
 } from '@actor/core/plugin';
 import type { InputOf, Run, WaitOptions, WorkflowMessages } from '@actor/workflow';
+import { FailedInputs } from './failed-inputs.ts';
 import { fieldsSchema } from './fields-schema.ts';
 import { HolderChecks } from './holder-checks.ts';
 import { type HostOptions, randomIdOn, workflowRule } from './hosting.ts';
@@ -275,12 +276,14 @@ export function createRunQueue(name: string, options: Settings): RunQueue<unknow
     add: add as RunQueue<unknown>['add'],
     host(cluster, hosting) {
       const checks = new HolderChecks(cluster, name, [options.workflow]);
+      const failedInputs = new FailedInputs(cluster.system.runtime);
       cluster.entities(entity, {
         ...hosting,
-        args: () => ({ ...options, checks, randomId: () => randomIdOn(cluster) }),
+        args: () => ({ ...options, checks, failedInputs, randomId: () => randomIdOn(cluster) }),
         hooks: {
           library: 'type',
           warnings: () => checks.warnings(),
+          countFailedInputs: () => failedInputs.count(),
           refuseRestore,
           work: { inputs: createInputScan(cluster, Queue) },
         },

@@ -176,7 +176,7 @@ describe.each(['by its entity', 'through a handle'])('a reminder that is set %s'
     ]);
     expect(node.inspect().entities).toMatchObject([{ kind: 'bell', reminders: 1, failedReminders: 1 }]);
     const warnings = log.at('warn').filter((line) => line.includes('reminder'));
-    expect(warnings).toEqual(['a reminder failed, and this occurrence will not be retried']);
+    expect(warnings).toEqual(['a reminder keeps failing, and is listed as failed work']);
   });
 
   test('a frequently recurring reminder does not make its entity’s state grow', async () => {

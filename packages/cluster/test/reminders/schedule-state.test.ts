@@ -82,9 +82,9 @@ test('a timestamp in seconds is rejected, unless the clock itself is in 1970', (
   expect(initialSchedule({ at: 5_000 }, 1_000, calendar)).toEqual({ dueMs: 5_000 });
 });
 
-test('a frequently recurring reminder that fails moves to its next occurrence, and records the failure', () => {
+test('a frequently recurring reminder that fails keeps its occurrence, and is retried at its next time', () => {
   const course = scheduleAfterFailure({ dueMs: 0 }, { cron: '* * * * * *' }, 500, calendar, 'no paper');
-  expect(course).toEqual({ dueMs: 1_000, lastMs: 0, failure: 'no paper' });
+  expect(course).toEqual({ dueMs: 0, againMs: 1_000, failures: 1, failure: 'no paper', heldUp: 0 });
 });
 
 test('a reminder whose cron expression or timezone this node can’t parse is marked as failed', () => {

@@ -107,9 +107,9 @@ export function readArguments(args: readonly string[], env: Shell['env']): Comma
   const entities = commandName === 'entities' ? readEntitiesCommand(rest, values) : undefined;
   const work = commandName === 'work' ? { work: readWorkCommand(rest, values) } : undefined;
   const subcommand = (run && { run }) ?? entities ?? work ?? (deadLetters && { deadLetters });
-  if (subcommand === undefined) rejectUnsupportedOptions(values, commandName, ['dry-run']);
-  // `--dry-run` is also an option of `import`. A subcommand has already checked whether it supports it.
-  const { 'dry-run': _, ...otherValues } = values;
+  if (subcommand === undefined) rejectUnsupportedOptions(values, commandName, ['dry-run', 'type']);
+  // These are also options of `import`. A subcommand has already checked whether it supports them.
+  const { 'dry-run': _, type: _type, ...otherValues } = values;
   const transfer = readTransferCommand(commandName, rest, subcommand === undefined ? values : otherValues);
   const parsed = subcommand ?? (transfer && { transfer });
   const operands = parsed === undefined ? parseOperands(commandName, rest) : { nodeId: undefined, ...parsed };

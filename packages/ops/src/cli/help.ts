@@ -32,6 +32,9 @@ const helpFor = ({
   ${command} outbox retry STORE ID       queue a dead letter for its receiver again
   ${command} outbox retry STORE --all    retry dead letters, and messages that wait for a retry
   ${command} outbox delete STORE ID      delete a dead letter
+  ${command} work list --failed          list failed reminders, dead letters, inputs and runs
+  ${command} work retry ID               retry one of them, or with --all each that matches
+  ${command} work discard ID             give one up, or with --all each; a run is cancelled
   ${command} work list SUBJECT           list a subject's runs, inputs, reminders and messages
   ${command} work erase SUBJECT          erase them all; safe to repeat
   ${command} leave NODE                remove NODE from the cluster before scaling down
@@ -61,9 +64,9 @@ Options:
 const subcommandHelp = `
 Options for workflows, entities, outbox and work:
 
-  --all              retry, cancel: act on all that match the filter instead of one ID
+  --all              retry, cancel, discard: act on all that match the filter instead of one ID
                      list, dead-letters: print every page
-  --dry-run          with retry or cancel --all: only list and count the matches
+  --dry-run          with --all: only list and count the matches
   --yes              confirm --all or work erase without prompting
   --except-types A,B work: the retired entity types, which no node hosts
   --limit N          the size of a page (default: 50 runs or 20 dead letters)
@@ -82,7 +85,9 @@ Filters for list, dead-letters and --all:
   --since TIME       the run entered its state, or the message failed, at or after TIME:
                      2026-01-31T09:00 (local), 2026-01-31T09:00Z, or an age: 90s, 30m, 2h, 7d
   --before TIME      the same, before TIME
-  --user USER        runs that this user has started
+  --user USER        runs that this user has started; work with this subject
+  --kind KIND        work of this kind: reminder, dead-letter, inputs or run
+  --type TYPE        work of this entity type, queue or workflow
   --label LABEL      runs with this label
   --step NAME        runs at this step
   --state STATE      list, cancel --all: runs in this state (default: stuck);
@@ -107,7 +112,7 @@ Exit codes:
 
   0    success
   1    status found a problem, runs are stuck, or some nodes have not applied a change
-       outbox: there are dead letters, or the ID was not found
+       outbox, work: something has failed, or the ID was not found
        --all: the action failed for some runs or messages
        call, start: the entity refused, or the run is stuck or cancelled
        backup: the file could not be written or verified

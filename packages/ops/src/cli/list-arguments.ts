@@ -6,6 +6,9 @@ import { usageError } from './shell.ts';
 
 export const listOptions = {
   all: { type: 'boolean' },
+  failed: { type: 'boolean' },
+  kind: { type: 'string' },
+  type: { type: 'string' },
   state: { type: 'string' },
   user: { type: 'string' },
   label: { type: 'string' },
@@ -59,7 +62,7 @@ export function rejectUnsupportedOptions(
 
 /** @throws {@link CliError} if the text is empty, which usually comes from an unset shell variable. */
 export function readSearchText(
-  option: 'user' | 'label' | 'step' | 'receiver-type' | 'message' | 'error',
+  option: 'type' | 'user' | 'label' | 'step' | 'receiver-type' | 'message' | 'error',
   { [option]: text }: OptionValues,
 ): string | undefined {
   if (text?.trim() === '') throw usageError(`--${option} needs the text to search for.`);

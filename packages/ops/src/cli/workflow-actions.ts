@@ -11,6 +11,7 @@ import {
   describeResult,
   confirmedRetry,
   describeRetryRisks,
+  type RetryAction,
   type RunAction,
 } from '../page/run-actions.ts';
 import { describeRunFilter, incompleteRunsNote, type ListedRun, listRuns } from '../page/run-list.ts';
@@ -24,7 +25,7 @@ import { exitCode, CliError, type Shell } from './shell.ts';
 import { sanitizeText } from './text.ts';
 import type { ActionCommand } from './workflow-arguments.ts';
 
-const retryAnywayAdvice = 'To retry anyway, add --allow-steps-after-failure.';
+export const retryAnywayAdvice = 'To retry anyway, add --allow-steps-after-failure.';
 
 export function runActionCommand(command: ActionCommand, base: CommandContext): Promise<number> {
   const context: ActionContext = { ...base, call: (question) => base.endpoint.askConsole('call', question) };
@@ -134,11 +135,15 @@ function printDryRun(
  * Returns the action for the runs about which the command has warned, or undefined if the user declines. With `--yes` or
  * without a terminal, the warning is enough for old steps, but steps after a failure need their flag.
  */
-async function confirmRiskyRetry(
-  { isConfirmed, allowsStepsAfterFailure, reuse }: ActionCommand,
+export async function confirmRiskyRetry(
+  {
+    isConfirmed,
+    allowsStepsAfterFailure,
+    reuse,
+  }: Pick<ActionCommand, 'isConfirmed' | 'allowsStepsAfterFailure'> & Partial<Pick<ActionCommand, 'reuse'>>,
   shell: Shell,
   question: string,
-): Promise<RunAction | undefined> {
+): Promise<RetryAction | undefined> {
   if (shell.signal.aborted) return undefined;
   if (isConfirmed || shell.confirm === undefined)
     return { name: 'retry', allowsStepsAfterFailure, allowsOldSteps: true, reuse };

@@ -1,4 +1,4 @@
-// Applies an action to a fixed list of workflow runs or dead letters, for the console and the CLI. Each item is
+// Applies an action to a fixed list of failed work, for the console and the CLI. Each item is
 // attempted at most once, so one that fails again during the action is left for the operator.
 
 import { formatCount } from './format.ts';
@@ -70,9 +70,11 @@ export async function applyToEach<Result extends { readonly is: Outcome }>(
 export const idsWithResult = (results: Outcomes, is: Outcome): readonly string[] =>
   results.filter((result) => result.is === is).map(({ id }) => id);
 
+const pastTense = { retry: 'retried', cancel: 'cancelled', discard: 'discarded' } as const;
+
 /** Returns a summary such as `118 retried, 1 failed, 1 waiting for confirmation.` */
-export function summarizeResults(results: Outcomes, action: 'retry' | 'cancel'): string {
-  const applied = `${formatCount(idsWithResult(results, 'applied').length)} ${action === 'retry' ? 'retried' : 'cancelled'}`;
+export function summarizeResults(results: Outcomes, action: keyof typeof pastTense): string {
+  const applied = `${formatCount(idsWithResult(results, 'applied').length)} ${pastTense[action]}`;
   const labels = { skipped: 'skipped', failed: 'failed', unconfirmed: 'waiting for confirmation' } as const;
   const others = (['skipped', 'failed', 'unconfirmed'] as const).flatMap((is) => {
     const { length } = idsWithResult(results, is);

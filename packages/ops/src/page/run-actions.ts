@@ -11,7 +11,7 @@ export type SendRunMessage = (
   question: ConsoleQuestions['call']['question'] & { readonly confirm: string },
 ) => Promise<CallOutcome>;
 
-interface RetryAction {
+export interface RetryAction {
   readonly name: 'retry';
   readonly allowsStepsAfterFailure: boolean;
   readonly allowsOldSteps?: boolean;

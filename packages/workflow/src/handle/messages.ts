@@ -257,6 +257,8 @@ export type RunMessages = {
   readonly 'workflow-has-page': AskSpec<string, boolean>;
   /** Asks whether another run has started this one as its child. */
   readonly 'workflow-is-child': AskSpec<void, boolean>;
+  /** An operator discards a stuck run, or the failed occurrence of a schedule. The reply is false if it isn't stuck. */
+  readonly 'workflow-discard': AskSpec<void, boolean>;
   /** Sent to a batch by a run that is being deleted, so that the batch erases its copy of the run's input. */
   readonly 'workflow-erase': AskSpec<{ readonly at: number }, void>;
   /**
@@ -430,6 +432,7 @@ export const runMessages: RunMessages = {
   ),
   'workflow-has-page': ask<string, boolean>(),
   'workflow-is-child': ask<void, boolean>(),
+  'workflow-discard': ask<void, boolean>(),
   'workflow-wake': tell<number | undefined>(),
   'workflow-reply': tell<QueuedReply>(),
   'workflow-deadline': tell<number>(),

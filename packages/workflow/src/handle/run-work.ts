@@ -1,7 +1,7 @@
-// Finds and erases the runs of a subject, for `cluster.findWork` and `cluster.eraseWork`. The open runs without a parent
+// Finds and erases the runs of a subject, and lists the stuck runs. The open runs without a parent
 // go first, in all workflows, because a cancellation needs the run's children.
 
-import type { ClusterManager, EntityTypeHooks, WorkScan } from '@actor/cluster';
+import type { ClusterManager, EntityTypeHooks, PendingWork, WorkScan } from '@actor/cluster';
 import type { Protocol } from '@actor/core';
 import { WorkflowDirectory } from './directory.ts';
 import { withoutTombstones } from './finder.ts';
@@ -14,10 +14,14 @@ export function createRunScans(cluster: ClusterManager, protocol: Protocol): Ent
   const type = protocol.name;
   const scan =
     (onlyParents: boolean): WorkScan =>
-    async ({ subject, after, erases, timeoutMs }) => {
+    async ({ subject, isFailed, after, erases, timeoutMs }) => {
       if (onlyParents && !erases) return { items: [] };
       const runs = WorkflowDirectory.of(cluster).getWorkflowRuns(type);
-      const query = { where: { startedBy: subject }, after, limit: runsPerPageMax };
+      const where = {
+        ...(subject !== undefined && { startedBy: subject }),
+        ...(isFailed && { state: 'stuck' as const }),
+      };
+      const query = { where, after, limit: runsPerPageMax };
       const { items, next } = await withoutTombstones(runs).find(query, { timeoutMs });
       const erase = async ({ id, state }: (typeof items)[number]): Promise<void> => {
         if (onlyParents && endedStates.includes(state)) return;
@@ -28,7 +32,14 @@ export function createRunScans(cluster: ClusterManager, protocol: Protocol): Ent
         });
       };
       if (erases) await Promise.all(items.map(erase));
-      return { items: items.map(({ id, state }) => ({ kind: 'run', type, id, state })), next };
+      const toWork = ({ id, state, error, since }: (typeof items)[number]): PendingWork => ({
+        kind: 'run',
+        type,
+        id,
+        state,
+        ...(isFailed && { failure: { error: error ?? undefined, sinceMs: since.getTime() } }),
+      });
+      return { items: items.map(toWork), next };
     };
   return { parents: scan(true), runs: scan(false) };
 }

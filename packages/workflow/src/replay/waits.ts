@@ -99,6 +99,7 @@ export const isSameSummary = (a: Summary, b: Summary): boolean =>
   a.step === b.step &&
   a.dueMs === b.dueMs &&
   a.recheckMs === b.recheckMs &&
+  a.missedMs === b.missedMs &&
   a.turn === b.turn &&
   a.limit === b.limit &&
   a.error?.message === b.error?.message;

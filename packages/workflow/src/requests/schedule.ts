@@ -1,11 +1,12 @@
 // A schedule is an id that starts a run at each occurrence of a cron expression. If it can't start a run, it
-// becomes stuck. It then retries with a backoff, at each later occurrence, and on `retry()`.
+// becomes stuck. It then retries with a backoff, at each later occurrence, and on `retry()`. The later occurrences wait,
+// and get their runs in order.
 
 import { message } from '@actor/core';
 import { hasEnded, type History } from '../history/history.ts';
 import { truncate, toRunError } from '../history/values.ts';
 import type { RunRef, ScheduleRequest } from '../handle/messages.ts';
-import type { RunStatus } from '../contract/status.ts';
+import type { RunError, RunStatus } from '../contract/status.ts';
 import { newToken } from '../handle/token.ts';
 import { WorkflowError } from '../contract/workflow-error.ts';
 import type { RunContext } from '../runs/journal.ts';
@@ -15,8 +16,10 @@ import type { Runner } from '../runs/runner.ts';
 type StoredSchedule = NonNullable<History['schedule']>;
 
 const activeStates = ['running', 'queued', 'waiting', 'sleeping'];
+/** As for a reminder, the last of this many waiting occurrences stands for all the rest. */
+const heldOccurrencesMax = 100;
 
-export function schedule(runner: Runner, request: ScheduleRequest): Promise<RunStatus> {
+export async function schedule(runner: Runner, request: ScheduleRequest): Promise<RunStatus> {
   const { cron, timezone, input, overlap } = request;
   const { journal, host } = runner;
   const { round } = journal.history;
@@ -32,16 +35,20 @@ export function schedule(runner: Runner, request: ScheduleRequest): Promise<RunS
   // Validate the input now, but store it untransformed, because each start applies the schema again.
   serializePayload(runner, 'run', input);
   const given = serializePayload(runner, 'run', input, true);
-  journal.applyChange({ is: 'schedule', schedule: { ...before, input: given, overlap, startedBy, label } });
+  const isBehind = isBehindSchedule(journal.history);
+  const heldMs = isBehind ? before.heldMs : undefined;
+  journal.applyChange({
+    is: 'schedule',
+    schedule: { ...before, heldMs, input: given, overlap, startedBy, label },
+  });
   journal.queueReminderChange({
     name: 'schedule',
     time: { cron, timezone },
     message: message('workflow-tick'),
   });
-  runner.setSummary({
-    state: 'scheduled',
-    step: `${cron}${timezone === undefined ? '' : ` ${timezone}`}`.slice(0, 200),
-  });
+  const step = `${cron}${timezone === undefined ? '' : ` ${timezone}`}`.slice(0, 200);
+  runner.setSummary(isBehind ? { ...journal.history.summary, step } : { state: 'scheduled', step });
+  if (isBehind) await startScheduledRuns(runner);
   return handleStatusRequest(runner);
 }
 
@@ -68,36 +75,54 @@ export const isBehindSchedule = ({ schedule: stored, summary }: History): boolea
 
 /** Returns true if the schedule might still send a start request with this deduplication key. */
 export const mayStillStartRun = ({ schedule: stored }: History, key: string | undefined): boolean =>
-  stored !== undefined && key === buildStartKey(stored, stored.count + 1);
+  stored !== undefined &&
+  key?.startsWith(`${stored.token}-`) === true &&
+  Number(key.slice(stored.token.length + 1)) > stored.count;
 
 /**
- * Starts the schedule's next run. If this is repeated after a failure, before the schedule has stored its new
- * count, it uses the same run id, so no second run starts.
+ * Starts a run for each occurrence that waits. If this is repeated after a failure, before the schedule has stored its new
+ * count, it uses the same run ids, so no second run starts.
  * @param occurrenceMs - The occurrence that is due, unless a stuck schedule is only retrying.
  */
-export async function startScheduledRun(runner: Runner, occurrenceMs?: number): Promise<void> {
+export async function startScheduledRuns(
+  runner: Runner,
+  { occurrenceMs, discardsFirst }: { occurrenceMs?: number | undefined; discardsFirst?: boolean } = {},
+): Promise<void> {
   const { schedule: before, summary } = runner.journal.history;
   if (before === undefined || hasEnded(summary)) return;
-  const { step, missedMs: scheduledMs = occurrenceMs } = summary;
-  let count = before.count;
+  const { step, missedMs } = summary;
+  const known = [missedMs, ...(before.heldMs ?? []), occurrenceMs].filter((ms) => ms !== undefined);
+  // An earlier release may not have stored the time of the occurrence.
+  const waiting = known.length === 0 ? [undefined] : [...new Set(known)];
+  if (waiting.splice(heldOccurrencesMax + 1).length > 0)
+    runner.log.warn(
+      {},
+      `${heldOccurrencesMax} occurrences of the schedule wait; this one is merged with the last`,
+    );
+  if (discardsFirst === true) waiting.shift();
+  let [count, error]: [number, RunError | undefined] = [before.count, undefined];
   try {
-    if (before.overlap === 'skip' && (await isLastRunActive(runner, before)))
-      runner.log.info({}, 'the schedule skipped an occurrence because its previous run is still active');
-    else await startRun(runner, before, (count += 1), scheduledMs);
-  } catch (error) {
+    for (; waiting.length > 0; waiting.shift())
+      if (before.overlap === 'skip' && (await isLastRunActive(runner, { ...before, count })))
+        runner.log.info({}, 'the schedule skipped an occurrence because its previous run is still active');
+      else count = await startRun(runner, before, count + 1, waiting[0]);
+  } catch (cause) {
+    error = toRunError(cause);
     // This rejects if the activation has ended. The next one then repeats the occurrence, so the schedule isn't stuck.
     await runner.flush();
-    runner.log.warn({ err: error }, 'the schedule failed to start its run and will retry later');
-    if (summary.state !== 'stuck')
-      runner.setSummary({ state: 'stuck', step, error: toRunError(error), missedMs: scheduledMs });
-    return runner.flush();
+    runner.log.warn({ err: cause }, 'the schedule failed to start its run and will retry later');
   }
   await runner.flush();
-  runner.journal.applyChange({ is: 'schedule', schedule: { ...before, count } });
-  runner.setSummary({ state: 'scheduled', step });
+  const [first, ...later] = waiting;
+  const heldMs = later.length === 0 ? undefined : later.filter((ms) => ms !== undefined);
+  if (count !== before.count || heldMs?.join() !== before.heldMs?.join())
+    runner.journal.applyChange({ is: 'schedule', schedule: { ...before, count, heldMs } });
+  if (error === undefined) runner.setSummary({ state: 'scheduled', step });
+  else if (summary.state !== 'stuck' || first !== missedMs)
+    runner.setSummary({ state: 'stuck', step, error, missedMs: first });
   // Write from within the handler, so that the write also records that this occurrence of the reminder was
   // handled.
-  await runner.write();
+  await (error === undefined ? runner.write() : runner.flush());
 }
 
 const buildStartKey = ({ token }: StoredSchedule, count: number): string => `${token}-${count}`;
@@ -112,12 +137,13 @@ async function isLastRunActive(runner: Runner, stored: StoredSchedule): Promise<
   return activeStates.includes(state);
 }
 
+/** Resolves with `count`. */
 async function startRun(
   runner: Runner,
   stored: StoredSchedule,
   count: number,
   scheduledMs: number | undefined,
-): Promise<void> {
+): Promise<number> {
   const { node } = runner.host;
   const key = buildStartKey(stored, count);
   const ask = getScheduledRunAskMethods(runner, key);
@@ -136,4 +162,5 @@ async function startRun(
     // that the schedule had at that time.
     if (!(error instanceof WorkflowError) || error.code !== 'WORKFLOW_ID_TAKEN') throw error;
   }
+  return count;
 }

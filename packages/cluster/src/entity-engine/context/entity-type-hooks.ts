@@ -47,8 +47,10 @@ export interface EntityTypeHooks {
   readonly resultWaitMs?: ((message: string, payload: unknown) => number | undefined) | undefined;
   /** The work that the new asks of this type have started on this node, and that continues after their replies. */
   readonly runQueue?: QueueEstimate | undefined;
-  /** Finds and erases the work that these entities hold for a subject, by the stage in which an erasure reaches it. */
+  /** Finds and erases the work that these entities hold, by the stage in which an erasure reaches it. */
   readonly work?: { readonly [Stage in HookStage]?: WorkScan } | undefined;
+  /** Returns how many of this node's entities have a queued input that can't start. */
+  readonly countFailedInputs?: (() => number) | undefined;
   /** Returns the lasting problems of this node's entities, which `cluster.health()` lists among its warnings. */
   readonly warnings?: (() => readonly string[]) | undefined;
   /** Returns what the console may show of a reply about an entity that stores data of other entity types. */

@@ -1,10 +1,15 @@
-// Describes the work that the cluster holds for a subject, and the scans that find and erase it.
+// Describes the work that the cluster holds, and the scans that find it by its subject or because it has failed.
 
 /**
  * A run, or something that waits to be handled, which was given a `subject`. `type` and `id` name the run, the queue, the
  * entity that has the reminder, or the receiver of the message.
  */
-export type PendingWork = { readonly type: string; readonly id: string } & (
+export type PendingWork = {
+  readonly type: string;
+  readonly id: string;
+  /** Present only in a list of failed work. @experimental */
+  readonly failure?: WorkFailure | undefined;
+} & (
   | {
       /** A workflow run or a schedule. A run that has ended is listed for as long as it is retained. */
       readonly kind: 'run';
@@ -18,9 +23,25 @@ export type PendingWork = { readonly type: string; readonly id: string } & (
   | { readonly kind: 'reminder' | 'message' | 'dead-letter'; readonly name: string }
 );
 
+/** Why work has failed, and what identifies it in a request to retry or discard it. @experimental */
+export interface WorkFailure {
+  /** Undefined if an `inspect` option hides it. */
+  readonly error?: string | undefined;
+  /** When the reminder was due, the message failed, or the run became stuck. Unknown for an input. */
+  readonly sinceMs?: number | undefined;
+  /** A reminder's occurrence, a dead letter's id, or an input's run id. A run has none. */
+  readonly key?: string | undefined;
+  /** The store of a dead letter, and its sender as `type/id`. */
+  readonly store?: string | undefined;
+  readonly sender?: string | undefined;
+}
+
 /** The argument of a {@link WorkScan}. @experimental */
 export interface WorkScanRequest {
-  readonly subject: string;
+  /** Undefined selects the work of all subjects and of none. It is allowed only with `isFailed`. */
+  readonly subject: string | undefined;
+  /** True selects only failed work, each item with its `failure`. It never comes with `erases`. */
+  readonly isFailed: boolean;
   /** The `next` field of the previous page. */
   readonly after: string | undefined;
   /** True if the scan must also erase what it finds. */
@@ -37,7 +58,7 @@ export interface WorkPage {
 }
 
 /**
- * Reads one bounded page of a subject's work, for the whole cluster. It must be safe to repeat on any node that hosts the
+ * Reads one bounded page of work, for the whole cluster. It must be safe to repeat on any node that hosts the
  * type, and must reject if it can't reach all that the page covers.
  * @experimental
  */

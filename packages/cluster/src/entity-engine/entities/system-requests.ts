@@ -2,7 +2,13 @@
 // answers them without activating it.
 
 import { ActorError, type Headers, isActorError } from '@actor/core';
-import { Envelope, type FailedReminderRequest, mayOnlyReadError, type ReminderRequest, noIndexError } from '@actor/core/internal';
+import {
+  Envelope,
+  type FailedReminderRequest,
+  mayOnlyReadError,
+  type ReminderRequest,
+  noIndexError,
+} from '@actor/core/internal';
 import { pause, storageError } from '@actor/core/plugin';
 import type { SetReminderAttempt } from '../reminders/reminder-factory.ts';
 import type { PageRequest, Reminders } from '../reminders/reminders.ts';
@@ -54,7 +60,9 @@ export function createSystemRequestHandlers(
     ['$erase', change(eraseHandler(options))],
     [
       '$resolveReminder',
-      change(handler((reminders, entity, request) => reminders.resolve(entity, request as FailedReminderRequest))),
+      change(
+        handler((reminders, entity, request) => reminders.resolve(entity, request as FailedReminderRequest)),
+      ),
     ],
     ['$reminders', handler((reminders, entity) => reminders.list(entity))],
     ['$expiresAt', handler(async (reminders, entity) => (await reminders.expiresAt(entity)) ?? null)],
@@ -108,7 +116,8 @@ function reminderHandler(options: SystemRequestsOptions, call: ReminderCall): Re
       return true;
     }
     // A write may outlast the caller's timeout, whose outcome is then unknown.
-    if (['$remind', '$forget', '$erase', '$resolveReminder'].includes(envelope.method.name)) reply.stage = 'started';
+    if (['$remind', '$forget', '$erase', '$resolveReminder'].includes(envelope.method.name))
+      reply.stage = 'started';
     call(reminders, entity, payload, headers).then(
       (value) => {
         localSystem.handled();

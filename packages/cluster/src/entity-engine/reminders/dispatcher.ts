@@ -5,7 +5,13 @@ import { workObservers } from '@actor/core/internal';
 import { backoffMs, pause, storageError } from '@actor/core/plugin';
 import type { Alarm } from './alarm.ts';
 import type { Calendar } from './calendar.ts';
-import { hasFailed, heldUpOccurrencesMax, scheduleAfterFailure, scheduleAfterSuccess, type ScheduleState } from './schedule-state.ts';
+import {
+  hasFailed,
+  heldUpOccurrencesMax,
+  scheduleAfterFailure,
+  scheduleAfterSuccess,
+  type ScheduleState,
+} from './schedule-state.ts';
 import { Delivery } from './delivery.ts';
 import { concurrentDeliveriesMax, DeliveryPermits } from './delivery-permits.ts';
 import { ExpiryGroups } from './expiry-groups.ts';
@@ -138,7 +144,8 @@ export class Dispatcher {
       releasePermit();
       if (!isMissed) return;
       this.#recordFailedDelivery(alarm, failure);
-      if (alarm.failedDeliveries >= warnAfterFailedDeliveries) await this.#listAsFailed(alarm, reminder, failure);
+      if (alarm.failedDeliveries >= warnAfterFailedDeliveries)
+        await this.#listAsFailed(alarm, reminder, failure);
       stores.index.handleFailedDelivery(alarm);
       const pauseMs = hasMetOutage(failure)
         ? backoffMs(outageBackoff, alarm.failedDeliveries)
@@ -254,7 +261,8 @@ export class Dispatcher {
     if (isMissed && failedDeliveries + 1 < warnAfterFailedDeliveries) return;
     const isFailure = error !== undefined && error.code !== 'ACTOR_REFUSED';
     if (isFailure) observer.onFailure({ type, id, at: message, error });
-    if (config.hooks?.isWorkflow !== true) observer.onReminder({ type, id, name, message, hasFailed: isFailure });
+    if (config.hooks?.isWorkflow !== true)
+      observer.onReminder({ type, id, name, message, hasFailed: isFailure });
   }
 
   /** Stops tracking a delivery whose outcome is stored, or that will be sent again. */
@@ -276,13 +284,18 @@ export class Dispatcher {
   }
 
   /**
-   * Marks an occurrence whose entity keeps failing to start, or whose handler keeps meeting an outage. It uses no attempt.
+   * Marks an occurrence whose entity keeps failing to start, or whose handler can't reach an actor. It uses no attempt.
    * If the write fails, the next delivery repeats it.
    */
-  async #listAsFailed({ shard, id, name }: Alarm, reminder: StoredReminder, error: ActorError): Promise<void> {
+  async #listAsFailed(
+    { shard, id, name }: Alarm,
+    reminder: StoredReminder,
+    error: ActorError,
+  ): Promise<void> {
     const { token, course } = reminder;
     const { failure, isOfStore } = describeFailure(error);
-    if (hasFailed(course) || isOfStore || error.details['isStoreOutage'] === true) return;
+    const isOutage = !hasThrown(error) || isOfStore || error.details['isStoreOutage'] === true;
+    if (hasFailed(course) || isOutage) return;
     const change = { id, name, token, occurrence: occurrenceKeyOf(reminder) };
     await this.#options.stores
       .get(shard)
@@ -303,7 +316,10 @@ export class Dispatcher {
     if (error === undefined || error.code === 'ACTOR_REFUSED') {
       if (error !== undefined) logger.debug(fields, 'a reminder was refused');
       if (course.heldUp === heldUpOccurrencesMax)
-        logger.warn(fields, `a failure held up ${course.heldUp} or more occurrences of a reminder; the rest were merged`);
+        logger.warn(
+          fields,
+          `a failure held up ${course.heldUp} or more occurrences of a reminder; the rest were merged`,
+        );
       return scheduleAfterSuccess(course, recurrence, nowMs, calendar);
     }
     const { failure, isOfStore } = describeFailure(error);
@@ -317,7 +333,11 @@ export class Dispatcher {
   }
 
   /** Stores the outcome of a delivery, and retries for as long as this node has the reminder. */
-  async #storeOutcome(alarm: Alarm, delivered: StoredReminder, course: ScheduleState | undefined): Promise<void> {
+  async #storeOutcome(
+    alarm: Alarm,
+    delivered: StoredReminder,
+    course: ScheduleState | undefined,
+  ): Promise<void> {
     const { stores, runtime, logger } = this.#options;
     const { shard, id, name, token } = alarm;
     while (stores.findReminder(alarm) !== undefined) {
@@ -335,7 +355,9 @@ export class Dispatcher {
 }
 
 function describeFailure(error: ActorError): { readonly failure: string; readonly isOfStore: boolean } {
-  const { remote } = error.details as { readonly remote?: { readonly message?: string; readonly code?: unknown } };
+  const { remote } = error.details as {
+    readonly remote?: { readonly message?: string; readonly code?: unknown };
+  };
   const code = remote?.code ?? error.code;
   return {
     failure: (remote?.message ?? error.message).slice(0, failureMessageMaxLength),
@@ -350,6 +372,9 @@ function withOwnTrace(reminder: StoredReminder): StoredReminder {
   return { ...reminder, headers };
 }
 
+const hasThrown = ({ code, details }: ActorError): boolean =>
+  code === 'ACTOR_REMOTE' || details['remote'] !== undefined;
+
 /** Returns whether the handler has thrown because a store or an actor that it sent to was unavailable or full. */
 const hasMetOutage = ({ code, details }: ActorError): boolean =>
   code !== 'ACTOR_REFUSED' &&
@@ -360,11 +385,10 @@ const hasMetOutage = ({ code, details }: ActorError): boolean =>
  * Returns whether the delivery failed before the handler ran, because the entity can't start yet, is moving,
  * or has just stopped.
  */
-function isUndelivered({ code, details, retryable, outcome }: ActorError): boolean {
-  const { isInStart, remote } = details;
+function isUndelivered(error: ActorError): boolean {
+  const { code, details, retryable, outcome } = error;
   // Count it as a failed attempt if the entity stopped itself while starting, because it would do the same on
   // every retry.
-  if (isInStart === true) return false;
-  const hasThrown = code === 'ACTOR_REMOTE' || remote !== undefined;
-  return hasThrown ? outcome === 'none' : retryable || code === 'ACTOR_TERMINATED';
+  if (details['isInStart'] === true) return false;
+  return hasThrown(error) ? outcome === 'none' : retryable || code === 'ACTOR_TERMINATED';
 }

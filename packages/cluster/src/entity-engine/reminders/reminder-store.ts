@@ -126,7 +126,9 @@ export class ReminderStore {
     do {
       const { hits, next } = await this.#queryDuePage(after, clockScanPageSize);
       yield hits.flatMap(({ key, ...times }) =>
-        needsCheck(times.wake) ? toReminderEntries(this.#idOf(key), decodeReminders(times, this.#index.store)) : [],
+        needsCheck(times.wake)
+          ? toReminderEntries(this.#idOf(key), decodeReminders(times, this.#index.store))
+          : [],
       );
       after = next;
     } while (after !== undefined);

@@ -31,7 +31,7 @@ export interface ScheduleState {
   readonly failure?: string | undefined;
   /** True if the occurrence is listed as failed, whatever the number of attempts. */
   readonly isFailed?: boolean | undefined;
-  /** The position of this occurrence among those that a failed one has held up, starting at 1. */
+  /** 0 if the handler has failed for this occurrence, or else its position among those that such a one has held up. */
   readonly heldUp?: number | undefined;
   /**
    * Set when only a deploy, a move or an operator causes another attempt: `failed` for a failing handler, `unknown` if
@@ -156,8 +156,8 @@ export function scheduleAfterSuccess(
   calendar: Calendar,
 ): ScheduleState | undefined {
   if (recurrence.cron === undefined) return undefined;
-  const { dueMs, againMs, heldUp = 0 } = course;
-  const catchesUp = (heldUp > 0 || againMs !== undefined || hasFailed(course)) && heldUp < heldUpOccurrencesMax;
+  const { dueMs, heldUp = 0 } = course;
+  const catchesUp = (course.heldUp !== undefined || hasFailed(course)) && heldUp < heldUpOccurrencesMax;
   try {
     const nextMs = nextOccurrence(dueMs, recurrence, catchesUp ? Math.min(dueMs, nowMs) : nowMs, calendar);
     if (nextMs === undefined) return undefined;
@@ -194,7 +194,8 @@ export function scheduleAfterFailure(
   if (recurrence.cron === undefined)
     return failures >= reminderAttemptsMax ? { ...failed, end: 'failed' } : { ...failed, againMs };
   const next = scheduleAfterSuccess({ dueMs: course.dueMs }, recurrence, nowMs, calendar);
-  return { ...failed, againMs: next?.end === undefined ? Math.min(againMs, next?.dueMs ?? againMs) : againMs };
+  const scheduledMs = (next && nextSendMs(next)) ?? Infinity;
+  return { ...(!isOfStore && { heldUp: 0 }), ...failed, againMs: Math.min(againMs, scheduledMs) };
 }
 
 /**

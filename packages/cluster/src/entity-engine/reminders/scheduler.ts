@@ -263,13 +263,15 @@ export class ReminderScheduler {
       }
       if (correction === course.before) this.#schedulesAwaitingCorrection.add(course);
       const occurrence = occurrenceKeyOf({ token, course });
-      const change = store.change({ id, name, token, occurrence, course: correction }).catch((error: unknown) => {
-        this.#uncorrectedShards.add(shard);
-        logger.debug(
-          { err: error, shard },
-          'failed to store the corrected time of a reminder after a clock change',
-        );
-      });
+      const change = store
+        .change({ id, name, token, occurrence, course: correction })
+        .catch((error: unknown) => {
+          this.#uncorrectedShards.add(shard);
+          logger.debug(
+            { err: error, shard },
+            'failed to store the corrected time of a reminder after a clock change',
+          );
+        });
       changes.push(change);
     }
     await Promise.all(changes);

@@ -1,6 +1,6 @@
 // The context that the console needs to serve requests about an entity type that this node hosts.
 
-import type { ActorRef, NodeId, Protocol, Runtime } from '@actor/core';
+import type { ActorRef, ActorSystem, NodeId, Protocol, Runtime } from '@actor/core';
 import type { Activation } from '../../entity-engine/entities/activation.ts';
 import type { StoreAdapter } from '../../entity-engine/persistence/store-adapter.ts';
 import type { FindableEntities } from '../../entity-engine/entities/entity-handle.ts';
@@ -22,6 +22,7 @@ export interface HostedEntityType {
     | undefined;
   readonly nodeId: NodeId;
   readonly runtime: Runtime;
+  readonly system: Pick<ActorSystem, 'ref'>;
   /**
    * Returns true if the console may show all data of an entity type: this node hosts the type, and the type
    * has no `inspect` option that redacts data.

@@ -110,6 +110,15 @@ export interface ConsoleQuestions {
     readonly answer: null;
   };
   readonly forget: { readonly question: ConsoleEntity & { readonly name: string }; readonly answer: null };
+  /** Retries or discards the occurrence that a list of failed work names. The answer is false if it is gone. */
+  readonly resolveReminder: {
+    readonly question: ConsoleEntity & {
+      readonly name: string;
+      readonly occurrence: string;
+      readonly discards: boolean;
+    };
+    readonly answer: boolean;
+  };
   readonly collection: {
     /** Requests a page of an entity's saved collection: the one called `name`, or else the first one. */
     readonly question: ConsoleEntity & {
@@ -150,7 +159,7 @@ export interface ConsoleQuestions {
   readonly deadLetters: { readonly question: OutboxPageRequest; readonly answer: OutboxMessagePage };
   /** Queues a dead letter for its receiver again. The answer is false if the dead letter no longer exists. */
   readonly retryDeadLetter: { readonly question: OutboxMessageRef; readonly answer: boolean };
-  /** Lists a page of a subject's work. An item has only `kind` and `type` if its type is hidden or has no host. */
+  /** Lists a page of work. An item has only `kind` and `type` if its type is hidden or has no host. */
   readonly findWork: {
     readonly question: WorkRequest;
     readonly answer: {

@@ -1,4 +1,4 @@
-// Finds and deletes a subject's outbox messages and dead letters in one queue. A queue has no index of subjects, so that
+// Finds and deletes a subject's outbox messages in one queue, and lists its dead letters. A queue has no index of subjects, so that
 // a message without one costs nothing. The cursor is a receiver's position and a sequence number.
 
 import type { QueuedMessage, StateQueue } from '@actor/core/plugin';
@@ -49,10 +49,29 @@ export async function scanMessages(
   return { items, next: unread && `${unread.position}.0` };
 }
 
-function match({ receiver, content: bytes, sequence, id }: QueuedMessage, subject: string) {
+/** Reads one page of dead letters, oldest first. The cursor is a sequence number. */
+export async function scanDeadLetters(
+  queue: StateQueue,
+  store: string,
+  { subject, after = '0' }: WorkScanRequest,
+): Promise<WorkPage> {
+  const page = await queue.read(deadLetterReceiver, { ...readOptions, after: Number(after) });
+  const items = page.flatMap((letter) => {
+    const { sequence, id, sender, sentMs } = letter;
+    const found = match(letter, subject);
+    if (found === undefined) return [];
+    const { failure } = found.content as DeadLetterContent;
+    const error =
+      failure.reason === 'refused' ? `refused: ${failure.name}` : `${failure.code}: ${failure.message}`;
+    return { ...found.item, failure: { error, sinceMs: sentMs, key: `${sequence}.${id}`, store, sender } };
+  });
+  return { items, next: isPageFull(page, readOptions.limit) ? `${page.at(-1)?.sequence}` : undefined };
+}
+
+function match({ receiver, content: bytes, sequence, id }: QueuedMessage, subject: string | undefined) {
   const content = parseContent(bytes);
   const stated = subjectFieldsOf(content);
-  if (stated.subject !== subject) return undefined;
+  if (subject !== undefined && stated.subject !== subject) return undefined;
   const isDead = receiver === deadLetterReceiver;
   const item: PendingWork = {
     kind: isDead ? 'dead-letter' : 'message',
@@ -63,5 +82,5 @@ function match({ receiver, content: bytes, sequence, id }: QueuedMessage, subjec
         : parseStoredName(content.name).name,
   };
   const mustArrive = stated.isAwaited === true && !isDead;
-  return { item, deletion: mustArrive ? undefined : { kind: 'delete' as const, sequence, id } };
+  return { item, content, deletion: mustArrive ? undefined : { kind: 'delete' as const, sequence, id } };
 }

@@ -1,17 +1,24 @@
-// The part of a search for a subject's work that runs on one node: it lists the scans that the node can do, and does one
+// The part of a search for work that runs on one node: it lists the scans that the node can do, and does one
 // page of one of them.
 
 import { ActorError, type ActorSystem, type NodeId } from '@actor/core';
 import { EntityProtocol } from '@actor/core/internal';
 import { entityAddress } from '../../entity-engine/context/entity-address.ts';
 import type { EntityTypeConfig } from '../../entity-engine/context/entity-options.ts';
-import type { HookStage, WorkPage, WorkScanRequest } from '../../entity-engine/context/pending-work.ts';
+import type {
+  HookStage,
+  PendingWork,
+  WorkPage,
+  WorkScanRequest,
+} from '../../entity-engine/context/pending-work.ts';
 import type { Entities } from '../../entity-engine/entities/entities.ts';
 import { formatSource, parseSource } from '../../entity-engine/outbox/queue-source.ts';
 import { isNonEntityKey, parseEntityKey } from '../../entity-engine/persistence/entity-key.ts';
 import { farFutureMs } from '../../entity-engine/reminders/due-summary.ts';
 import { decodeReminders } from '../../entity-engine/reminders/reminder-record.ts';
-import { scanMessages } from './message-scan.ts';
+import { occurrenceKeyOf } from '../../entity-engine/reminders/reminder.ts';
+import { hasFailed } from '../../entity-engine/reminders/schedule-state.ts';
+import { scanDeadLetters, scanMessages } from './message-scan.ts';
 
 export type Stage = 'reminders' | 'messages' | HookStage;
 
@@ -90,6 +97,7 @@ export class NodeWork {
     }
     const queue = entities.outbox.localStoreOf(name)?.queueStore?.queue;
     if (queue === undefined) throw notReadyError(type);
+    if (request.isFailed) return scanDeadLetters(queue, name, request);
     return scanMessages(queue, request, async (receiver) => {
       if (isNonEntityKey(receiver)) return;
       const address = entityAddress(parseEntityKey(receiver));
@@ -111,18 +119,24 @@ export class NodeWork {
       (shard) => typeStore?.store.scope !== 'node' || entities.ownerOf(type, shard) === nodeId,
     );
     if (shards.length === 0) return { items: [] };
-    const { subject, after } = request;
+    const { subject, isFailed, after } = request;
     const query = { kind: type, shards, untilMs: farFutureMs, after, limit: entitiesPerPageMax };
     const { hits, next } = await storage.index.due(query);
-    const items = hits.flatMap(({ key, ...times }) => {
+    const items = hits.flatMap(({ key, ...times }): PendingWork[] => {
+      if (isFailed && times.wake.failed === 0) return [];
       const { reminders, fault } = decodeReminders(times, storage);
       if (fault !== undefined) {
-        const why = `The reminders of entity://${key} can't be decoded, so their subjects are unknown. Delete that entity.`;
+        const why = `The reminders of entity://${key} can't be decoded, so they can't be searched. Delete that entity.`;
         throw new ActorError('ACTOR_STORAGE_CORRUPT', why, { cause: fault.error });
       }
-      return [...reminders]
-        .filter(([, reminder]) => reminder.subject === subject || reminder.next?.subject === subject)
-        .map(([name]) => ({ kind: 'reminder' as const, ...parseEntityKey(key), name }));
+      return [...reminders].flatMap(([name, reminder]) => {
+        const { course, next } = reminder;
+        const item = { kind: 'reminder' as const, ...parseEntityKey(key), name };
+        if (!isFailed) return reminder.subject === subject || next?.subject === subject ? item : [];
+        if (!hasFailed(course) || (subject ?? reminder.subject) !== reminder.subject) return [];
+        const failure = { error: course.failure, sinceMs: course.dueMs, key: occurrenceKeyOf(reminder) };
+        return { ...item, failure };
+      });
     });
     const addresses = new Set(request.erases ? items.map(entityAddress) : []);
     await Promise.all([...addresses].map((address) => this.#eraseAt(address, request)));
@@ -131,6 +145,7 @@ export class NodeWork {
 
   /** Asks an entity's owner to erase, and waits for a handler that has already received the subject's work. */
   async #eraseAt(address: string, { subject, timeoutMs }: WorkScanRequest): Promise<void> {
+    if (subject === undefined) return;
     const { ask } = this.#options.system.ref(EntityProtocol, address);
     if (await ask.$erase(subject, { timeoutMs })) await ask.$ping(undefined, { timeoutMs });
   }

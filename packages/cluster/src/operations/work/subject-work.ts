@@ -1,4 +1,4 @@
-// Finds and erases a subject's work in the whole cluster, one bounded page at a time. All progress is in the cursor, so
+// Finds a subject's work or the failed work in the whole cluster, and erases the former, one bounded page at a time. All progress is in the cursor, so
 // the functions of the cluster and the commands of the CLI only loop over pages.
 //
 // A search never ends early: every member must reply, and every known entity type must have a host. A pass is one run
@@ -29,7 +29,12 @@ export interface WorkOptions {
 
 /** A request for one page. @experimental */
 export interface WorkRequest extends Omit<WorkOptions, 'signal'> {
-  readonly subject: string;
+  /** Required, except in a list of failed work. */
+  readonly subject?: string | undefined;
+  /** Lists only failed reminders, dead letters, queued inputs that can't start, and stuck runs. */
+  readonly isFailed?: boolean | undefined;
+  /** Lists only the failed work of this entity type. */
+  readonly type?: string | undefined;
   /** The `next` field of the previous page. */
   readonly after?: string | undefined;
 }
@@ -98,7 +103,9 @@ export class SubjectWork {
     const { runtime, incarnation } = this.#options;
     const { subject } = subjectOptions.read({ subject: request.subject });
     // A missing subject must not select the work that has none.
-    if (subject === undefined) throw optionsError([{ path: 'subject', message: 'is missing' }]);
+    const isFailed = request.isFailed === true && !erases;
+    const type = isFailed ? request.type : undefined;
+    if (subject === undefined && !isFailed) throw optionsError([{ path: 'subject', message: 'is missing' }]);
     const { timeoutMs, exceptTypes } = workOptions.read({
       timeoutMs: request.timeoutMs,
       exceptTypes: request.exceptTypes,
@@ -108,13 +115,21 @@ export class SubjectWork {
     const pageEndMs = runtime.monotonicMs() + pageMaxMs;
     let progressMs = runtime.monotonicMs();
     try {
-      for (const { key, nodeId, stage, name } of planScans(await this.#collectOffers(), exceptTypes)) {
+      for (const { key, nodeId, stage, name } of planScans(await this.#collectOffers(), exceptTypes, type)) {
         if (key < cursor.key) continue;
         if (key > cursor.key) Object.assign(cursor, { key, after: undefined });
         do {
-          const scan = { stage, name, subject, erases, after: cursor.after, timeoutMs: callTimeoutMs };
+          const scan = {
+            stage,
+            name,
+            subject,
+            isFailed,
+            erases,
+            after: cursor.after,
+            timeoutMs: callTimeoutMs,
+          };
           const page = (await this.#ask(nodeId, 'workScan', scan, scanTimeoutMs)) as WorkPage;
-          items.push(...page.items);
+          items.push(...page.items.filter((item) => (type ?? item.type) === item.type));
           if (page.items.length > 0) cursor.foundInPass = cursor.pass;
           // The space sorts between this key and the next.
           Object.assign(cursor, {
@@ -170,7 +185,7 @@ export class SubjectWork {
       const offer = await this.#ask(nodeId, 'workOffer', {}, offerTimeoutMs).catch((cause: unknown) => {
         // The request has no arguments, so only a node that doesn't know it finds it invalid.
         if (!isActorError(cause, 'ACTOR_CONFIG_INVALID')) throw cause;
-        const why = `Node ${nodeId} runs the previous release, which can't search by subject. Finish the deploy, and try again.`;
+        const why = `Node ${nodeId} runs the previous release, which can't search for work. Finish the deploy, and try again.`;
         throw new ActorError('ACTOR_PROTOCOL_MISMATCH', why, { cause });
       });
       return [nodeId, offer as NodeOffer] as const;

@@ -1,6 +1,7 @@
-// Decides which node does which scan of a search for a subject's work, and in which order.
+// Decides which node does which scan of a search for work, and in which order.
 
 import { ActorError, type NodeId } from '@actor/core';
+import { parseSource } from '../../entity-engine/outbox/queue-source.ts';
 import type { NodeOffer, Stage } from './node-work.ts';
 
 export interface PlannedScan {
@@ -16,15 +17,20 @@ const stages: readonly Stage[] = ['reminders', 'messages', 'inputs', 'parents', 
 
 /**
  * Returns one scan for each body of data. The first node that offers it does it.
+ * @param onlyType - Leaves out the scans that can't find work of this entity type.
  * @throws {@link ActorError} ACTOR_NO_ROUTE if a type that is not excepted has no host.
  */
 export function planScans(
   offers: ReadonlyMap<NodeId, NodeOffer>,
   exceptTypes: readonly string[],
+  onlyType?: string,
 ): readonly PlannedScan[] {
   const covered = new Set([...exceptTypes, ...[...offers.values()].flatMap((one) => one.hostedTypes)]);
+  const isWanted = (type: string): boolean => type === (onlyType ?? type);
   const unhosted = new Set(
-    [...offers.values()].flatMap((one) => one.otherTypes.filter((type) => !covered.has(type))),
+    [...offers.values()].flatMap((one) =>
+      one.otherTypes.filter((type) => !covered.has(type) && isWanted(type)),
+    ),
   );
   if (unhosted.size > 0) {
     const types = [...unhosted].toSorted();
@@ -37,6 +43,8 @@ export function planScans(
     for (const { stage, names } of offer.scans) {
       const keyOf = (name: string): string => `${stages.indexOf(stage)} ${name}`;
       const [name = ''] = names.toSorted();
+      // Any store's queue may hold messages for the type.
+      if (stage !== 'messages' && !isWanted(parseSource(name).type)) continue;
       if (!names.some((one) => taken.has(keyOf(one)))) scans.push({ key: keyOf(name), stage, name, nodeId });
       for (const one of names) taken.add(keyOf(one));
     }

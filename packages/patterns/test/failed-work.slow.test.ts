@@ -1,0 +1,201 @@
+// Tests that due work stays listed until it succeeds or is discarded, with the requests that the `work` command sends.
+
+import { type ClusterManager, defineApp, type PendingWork } from '@actor/cluster';
+import { ask, durable, message, protocol, tell } from '@actor/core';
+import { testCluster } from '@actor/testkit';
+import { workflow, workflows } from '@actor/workflow';
+import { expect, test } from 'vitest';
+import { oneAtATime } from '../src/index.ts';
+
+const [minuteMs, hourMs, dayMs] = [60_000, 3_600_000, 86_400_000];
+const Plan = protocol('plan', { renew: tell() });
+
+function setUp() {
+  const bugs = { handler: false, start: false, input: false };
+  const [renewed, sent, scheduled]: [(number | undefined)[], string[], (number | undefined)[]] = [[], [], []];
+  const validate = (value: unknown) =>
+    bugs.input && value === 'bad' ? { issues: [{ message: 'no good' }] } : { value: value as string };
+  const schema = { '~standard': { version: 1, vendor: 'test', validate } } as const;
+  const Send = protocol('send', { run: ask<string, void>(schema) });
+  const Ordered = oneAtATime('ordered', { workflow: Send, by: () => 'endpoint' });
+  const plan = durable(Plan, {
+    onStart() {
+      if (bugs.start) throw new Error('a bug in the start');
+    },
+    on: {
+      async renew(ctx) {
+        if (bugs.handler) throw new Error('a bug in the prices');
+        renewed.push((await ctx.reminders())[0]?.dueMs);
+      },
+    },
+  });
+  const send = workflow(Send, async (run, text) => {
+    await run.step('post', () => void [sent.push(text), scheduled.push(run.scheduledMs)]);
+    if (text === 'slow') await run.sleep('wait', minuteMs);
+  });
+  const host = defineApp((cluster) => ({
+    cluster,
+    plans: cluster.entities(plan),
+    sends: workflows(cluster, send),
+    ordered: Ordered.host(cluster),
+  }));
+  const options = { host, standalone: true, expectedErrors: [/./], timeoutMs: 1e9 };
+  return { bugs, renewed, sent, scheduled, host, options };
+}
+
+async function listFailed(cluster: ClusterManager, subject?: string): Promise<PendingWork[]> {
+  const found: PendingWork[] = [];
+  let after: string | undefined;
+  do {
+    const { items, next } = await cluster.askConsole('findWork', { isFailed: true, subject, after });
+    found.push(...(items as PendingWork[]));
+    after = next;
+  } while (after !== undefined);
+  return found;
+}
+
+const countsOf = (cluster: ClusterManager, type: string) =>
+  cluster.inspect().entities.find(({ kind }) => kind === type);
+const gapsOf = (times: readonly (number | undefined)[]): number[] =>
+  times.slice(1).map((ms = NaN, at) => ms - (times[at] ?? NaN));
+
+async function skipSteps(
+  t: { skip(ms: number): Promise<unknown> },
+  count: number,
+  ms: number,
+): Promise<void> {
+  for (let step = 0; step < count; step += 1) await t.skip(ms);
+}
+
+test('a monthly reminder that fails for three months is listed, and each month is handled in order after a deploy', async () => {
+  const { bugs, renewed, host, options } = setUp();
+  await testCluster(options, async (before) => {
+    bugs.handler = true;
+    await before.app.plans.remind('ann', 'renew', { cron: '0 0 31L * *' }, message('renew'));
+    await skipSteps(before, 18, 5 * dayMs);
+    expect(countsOf(before.app.cluster, 'plan')?.failedReminders).toBe(1);
+    expect(await listFailed(before.app.cluster)).toMatchObject([
+      { kind: 'reminder', type: 'plan', id: 'ann', name: 'renew', failure: { error: 'a bug in the prices' } },
+    ]);
+    bugs.handler = false;
+    const t = await before.deploy(host);
+    await t.sleep(30_000);
+    expect(renewed).toEqual(['2023-11-30', '2023-12-31', '2024-01-31'].map((day) => Date.parse(day)));
+    expect(await listFailed(t.app.cluster)).toEqual([]);
+    expect(await t.app.plans.reminders('ann')).toMatchObject([
+      { dueMs: Date.parse('2024-02-29'), failures: 0 },
+    ]);
+  });
+});
+
+test('a reminder that fails each minute for a week catches up on 100 occurrences by itself, and merges the rest', async () => {
+  const { bugs, renewed, options } = setUp();
+  await testCluster(options, async (t) => {
+    bugs.handler = true;
+    await t.app.plans.remind('ann', 'tick', { cron: '* * * * *' }, message('renew'));
+    await skipSteps(t, 14, dayMs / 2);
+    expect(await listFailed(t.app.cluster)).toHaveLength(1);
+    bugs.handler = false;
+    await t.sleep(3 * minuteMs);
+    expect(gapsOf(renewed).slice(0, 100)).toEqual(Array(100).fill(minuteMs));
+    expect(gapsOf(renewed)[100]).toBeGreaterThan(6 * dayMs);
+    expect(await listFailed(t.app.cluster)).toEqual([]);
+  });
+});
+
+test('a deploy retries a one-time reminder that has used all its attempts, and it stays listed if that fails', async () => {
+  const { bugs, renewed, host, options } = setUp();
+  await testCluster(options, async (first) => {
+    bugs.handler = true;
+    await first.app.plans.remind('ann', 'once', { afterMs: 0 }, message('renew'));
+    await skipSteps(first, 12, hourMs);
+    const second = await first.deploy(host);
+    await second.sleep(30_000);
+    const [reminder] = await second.app.plans.reminders('ann');
+    expect(reminder?.failures).toBeGreaterThan(10);
+    expect(reminder?.dueMs).toBeUndefined();
+    expect(await listFailed(second.app.cluster)).toHaveLength(1);
+    bugs.handler = false;
+    const third = await second.deploy(host);
+    await third.sleep(30_000);
+    expect([renewed.length, await third.app.plans.reminders('ann')]).toEqual([1, []]);
+  });
+});
+
+test('a reminder whose entity keeps failing to start is listed, and loses no occurrence', async () => {
+  const { bugs, renewed, options } = setUp();
+  await testCluster(options, async (t) => {
+    bugs.start = true;
+    await t.app.plans.remind('ann', 'renew', { cron: '*/2 * * * *' }, message('renew'));
+    await t.sleep(10 * minuteMs);
+    expect(await listFailed(t.app.cluster)).toMatchObject([{ kind: 'reminder', id: 'ann' }]);
+    bugs.start = false;
+    await t.sleep(2 * minuteMs);
+    expect(gapsOf(renewed)).toEqual(Array(5).fill(2 * minuteMs));
+  });
+});
+
+test('discarding drops only the listed occurrence, however often the request is repeated', async () => {
+  const { bugs, renewed, options } = setUp();
+  await testCluster(options, async (t) => {
+    const { cluster, plans } = t.app;
+    bugs.handler = true;
+    await plans.remind('ann', 'renew', { cron: '0 0 * * *' }, message('renew'), { subject: 'ann' });
+    await skipSteps(t, 12, dayMs / 4);
+    expect(await listFailed(cluster, 'bob')).toEqual([]);
+    const { key: occurrence = '', sinceMs = NaN } = (await listFailed(cluster, 'ann'))[0]?.failure ?? {};
+    const request = { kind: 'plan', id: 'ann', name: 'renew', occurrence, discards: true };
+    bugs.handler = false;
+    expect(await cluster.askConsole('resolveReminder', request)).toBe(true);
+    expect(await cluster.askConsole('resolveReminder', request)).toBe(false);
+    await t.sleep(30_000);
+    expect(renewed).toEqual([sinceMs + dayMs, sinceMs + 2 * dayMs]);
+  });
+});
+
+test.each([
+  ['retried', false, ['slow', 'bad', 'next']],
+  ['discarded', true, ['slow', 'next']],
+])("a queued input that can't start is counted and listed until it is %s", async (_, discards, expected) => {
+  const { bugs, sent, options } = setUp();
+  await testCluster(options, async (t) => {
+    const { cluster, ordered } = t.app;
+    for (const text of ['slow', 'bad', 'next']) await ordered.add(text, { subject: text });
+    bugs.input = true;
+    await t.sleep(10.5 * minuteMs);
+    expect(countsOf(cluster, 'ordered')?.failedInputs).toBe(1);
+    expect(await listFailed(cluster, 'next')).toEqual([]);
+    const found = await listFailed(cluster);
+    expect(found).toMatchObject([
+      { kind: 'inputs', id: 'endpoint', failure: { error: expect.stringContaining('no good') } },
+    ]);
+    bugs.input = discards;
+    const payload = { runId: found[0]?.failure?.key, discards };
+    const resolve = () =>
+      cluster.askConsole('call', { kind: 'ordered', id: 'endpoint', message: 'resolveFailed', payload });
+    expect([await resolve(), await resolve()]).toMatchObject([{ answer: true }, { answer: false }]);
+    await t.sleep(5_000);
+    expect(sent).toEqual(expected);
+    expect([countsOf(cluster, 'ordered')?.failedInputs, await listFailed(cluster)]).toEqual([0, []]);
+  });
+});
+
+test('a stuck schedule starts a run for each occurrence that it has missed, except a discarded one', async () => {
+  const { bugs, sent, scheduled, options } = setUp();
+  await testCluster(options, async (t) => {
+    const { cluster, sends } = t.app;
+    const daily = { cron: '0 0 * * *' };
+    await sends.get('digest').every(daily, 'bad');
+    const { dueMs = NaN } = await sends.get('digest').status();
+    bugs.input = true;
+    await skipSteps(t, 16, dayMs / 4);
+    expect(await listFailed(cluster)).toMatchObject([{ kind: 'run', type: 'send', id: 'digest' }]);
+    await cluster.askConsole('call', { kind: 'send', id: 'digest', message: 'workflow-discard' });
+    expect(await listFailed(cluster)).toHaveLength(1);
+    await sends.get('digest').every(daily, 'good');
+    await t.sleep(5_000);
+    expect(sent).toEqual(['good', 'good', 'good']);
+    expect(scheduled).toEqual([1, 2, 3].map((days) => dueMs + days * dayMs));
+    expect((await sends.get('digest').status()).state).toBe('scheduled');
+  });
+});
