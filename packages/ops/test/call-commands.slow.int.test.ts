@@ -1,17 +1,6 @@
 // Tests `entities call`, `workflows start`, and the filters for a run's user and label.
 
-import {
-  actor,
-  ask,
-  durable,
-  memoryStateStore,
-  message,
-  protocol,
-  refusals,
-  refuse,
-  tell,
-  view,
-} from '@actor/core';
+import { actor, ask, durable, memoryStateStore, message, protocol, refuse, tell, view } from '@actor/core';
 import { workflow, workflows } from '@actor/workflow';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
@@ -212,8 +201,9 @@ test('the work command lists, retries and discards failed work of every kind, si
   const Plan = protocol('plan', {
     renew: tell(),
     pass: ask(),
-    take: tell(undefined, refusals<{ closed: void }>()),
   });
+  // The sender's declaration lacks the refusal, so the refused message becomes a dead letter.
+  const Shut = protocol('shut', { take: tell<void, { closed: void }>() });
   const handled: string[] = [];
   let isBroken = true;
   const plan = durable(Plan, {
@@ -223,13 +213,18 @@ test('the work command lists, retries and discards failed work of every kind, si
         handled.push(`renew ${ctx.entityId}`);
         ctx.forget('renew');
       },
-      pass: (ctx) => ctx.outbox(Plan, 'inbox').tell.take(),
+      pass: (ctx) => ctx.outbox(protocol('shut', { take: tell() }), 'inbox').tell.take(),
+    },
+  });
+  const shut = durable(Shut, {
+    on: {
       take() {
-        if (isBroken) throw refuse(Plan, 'closed');
+        if (isBroken) throw refuse(Shut, 'closed');
         handled.push('take');
       },
     },
   });
+  cluster.entities(shut, { store: memoryStateStore(), stateLoss: 'accepted' });
   const plans = cluster.entities(plan, { store: memoryStateStore(), stateLoss: 'accepted' });
   for (const id of ['ann', 'bob']) await plans.remind(id, 'renew', { cron: '* * * * * *' }, message('renew'));
   await plans.get('ann').ask.pass();
@@ -242,7 +237,7 @@ test('the work command lists, retries and discards failed work of every kind, si
     /^(reminder +plan\/\w+#renew .*Z +no price\n){2}Failed: 2 reminders/,
   );
   expect(await list('--kind=dead-letter')).toMatch(
-    /^dead-letter +plan\/inbox#\d+\..* take from plan\/ann +refused: closed\n/,
+    /^dead-letter +shut\/inbox#\d+\..* take from plan\/ann +refused: closed\n/,
   );
   expect(await list('--type=repair')).toMatch(/^run +repair\/r .*no limit\nFailed: 1 stuck run/);
   expect((await command('work list --failed')).code).toBe(1);

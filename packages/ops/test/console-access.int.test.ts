@@ -105,6 +105,7 @@ describe('in production', () => {
       [name === 'collection' ? 'collection' : 'reminder']: 'soon',
       store: 'order@a',
       messageId: '1.gone',
+      ...(name === 'resolveReminder' && { action: 'retry' }),
       ...(name.endsWith('Work') && { workOf: '7' }),
     });
     expect(node.lines).toEqual([

@@ -41,7 +41,7 @@ describe('a schedule whose stored input fails validation', () => {
     expect([state.bills, (await world.settle(schedule.status())).state]).toEqual([1, 'scheduled']);
   });
 
-  test('the missed run keeps its time through a crash and a later occurrence', async () => {
+  test('each missed run keeps its time through a crash and a later occurrence', async () => {
     const { world, state, billing, dueMs } = await stuckSchedule();
     const yearsLater = (years: number) => Date.UTC(new Date(dueMs).getUTCFullYear() + years);
     const schedule = (await world.deploy(billing)).get('yearly');
@@ -54,7 +54,7 @@ describe('a schedule whose stored input fails validation', () => {
     state.isRefused = false;
     await world.settle(schedule.retry());
     await world.jump(366 * day);
-    expect(state.times).toEqual([dueMs, yearsLater(2)]);
+    expect(state.times).toEqual([dueMs, yearsLater(1), yearsLater(2)]);
   });
 
   test('the stuck schedule can be cancelled', async () => {

@@ -265,12 +265,11 @@ describe.each(['by its entity', 'through a handle'])('a reminder that is set %s'
     expect(writes).toBeLessThan(5);
   });
 
-  test('a recurring reminder that fails continues with its next occurrence', async () => {
+  test('a recurring reminder that fails is retried with a backoff, and then at each scheduled time', async () => {
     await set('fail', { cron: '0 * * * *' });
     await advance(4 * hour);
     const minutes = fired.map(({ atMs }) => Math.floor((atMs % hour) / minute));
-    const each = [0, 0, 0, 0, 1, 2, 5, 10, 21, 42];
-    expect(minutes.slice(0, 30)).toEqual([...each, ...each, ...each]);
+    expect(minutes).toEqual([0, 0, 0, 0, 1, 2, 5, 10, 21, 42, 0, 0, 0]);
     expect(await settle(bells.reminders('7'))).toMatchObject([
       { dueMs: expect.any(Number), failure: expect.stringContaining('out of paper') },
     ]);

@@ -78,8 +78,8 @@ export interface Reminder {
   readonly name: string;
   readonly message: Message;
   /**
-   * The due time in milliseconds since the Unix epoch, or undefined if the reminder has failed and won't be
-   * retried.
+   * The due time in milliseconds since the Unix epoch, or undefined if the reminder has failed, and waits for a
+   * deploy or an operator. While a recurring reminder fails, it is the time of the failed occurrence.
    */
   readonly dueMs: number | undefined;
   readonly cron?: string | undefined;

@@ -9,6 +9,7 @@ import { runOutboxCommand } from '../../../../packages/ops/src/cli/outbox.ts';
 import type { Shell } from '../../../../packages/ops/src/cli/shell.ts';
 import { exportRecords } from '../../../../packages/ops/src/cli/transfer/export-run.ts';
 import { importRecords } from '../../../../packages/ops/src/cli/transfer/import-run.ts';
+import { runWorkCommand } from '../../../../packages/ops/src/cli/work.ts';
 import { runWorkflowsCommand } from '../../../../packages/ops/src/cli/workflows.ts';
 import { findProblems } from '../../../../packages/ops/src/page/report.ts';
 import type { Snapshot } from '../../../../packages/ops/src/page/snapshot.ts';
@@ -57,6 +58,7 @@ export class Operator {
       node.askConsole(name, { ...question, operator: 'operator' });
     const context = { isJson: command.isJson, endpoint, shell };
     if (command.name === 'workflows') await runWorkflowsCommand(command, context);
+    else if (command.work !== undefined) await runWorkCommand(command.work, context);
     else if (command.name === 'outbox') await runOutboxCommand(command, endpoint, shell);
     else await callEntity(command.call ?? assert.fail(`The table can't run "${line}".`), context);
     return output;

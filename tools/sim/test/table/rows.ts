@@ -11,6 +11,7 @@ import { cron } from './rows/cron.ts';
 import { deadLetters } from './rows/dead-letters.ts';
 import { events } from './rows/events.ts';
 import { expiry } from './rows/expiry.ts';
+import { failedReminders } from './rows/failed-reminders.ts';
 import { handover } from './rows/handover.ts';
 import { feeds } from './rows/feeds.ts';
 import { indexes } from './rows/indexes.ts';
@@ -39,6 +40,7 @@ const rows: readonly Row[] = [
   deadLetters,
   reminders,
   cron,
+  failedReminders,
   expiry,
   collections,
   indexes,

@@ -361,7 +361,7 @@ export interface ShownReminder {
   readonly id: string;
   readonly name: string;
   readonly message: ShownMessage;
-  /** The next due time. Undefined if the reminder has failed and will not be retried. */
+  /** The next due time. Undefined if the reminder has failed, and no attempt is planned. */
   readonly dueMs?: number | undefined;
   readonly cron?: string | undefined;
   readonly timezone?: string | undefined;

@@ -19,7 +19,7 @@ export function reminderList(
     const { name, message, dueMs, cron, timezone = 'UTC', failures, failure } = reminder;
     const due =
       dueMs === undefined
-        ? 'will not be retried'
+        ? 'failed'
         : failures > 0
           ? `was due at ${formatTime(dueMs)} and will be retried`
           : `is due at ${formatTime(dueMs)}`;

@@ -1,4 +1,4 @@
-// Recurring reminders: an entity keeps ticking with the payload that was set last, and merges the ticks that it missed.
+// Recurring reminders: an entity keeps ticking with the payload that was set last, and merges the ticks of an outage.
 import assert from 'node:assert/strict';
 import { ask, durable, message, protocol, reliable, tell } from '@actor/core';
 import { hostWithoutFeature } from '../earlier-code.ts';
@@ -34,7 +34,7 @@ const ticker = durable(Ticker, {
 
 export const cron: Row = {
   feature: 'cron',
-  create({ now }) {
+  create({ now, operation }) {
     const ticks: Tick[] = [];
     return {
       entityOf: ({ user }) => ({ type: 'ticker', id: user }),
@@ -50,6 +50,8 @@ export const cron: Row = {
               (tick) => tick.user === user && tick.atMs > now() - periodMs - 1_000,
             );
             assertLatest('the latest tick', recent?.text, calls);
+            // Code without the handler fails a tick, and the later ones wait. See the row `failed-reminders`.
+            if (operation === 'rollback') return;
             // A late tick can come just before a punctual one.
             assert((await tickers.get(user).ask.burstMax()) <= 2, 'missed ticks were not merged');
           },

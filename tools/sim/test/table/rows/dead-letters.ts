@@ -38,10 +38,10 @@ export const deadLetters: Row = {
       hostEarlier: (cluster) => hostWithoutFeature(cluster, 'courier', state),
       repairs: [
         {
-          problem: /in the store of (\S+) failed and will not be retried/,
-          run([, store]) {
+          problem: /in the store of \S+ failed and will not be retried/,
+          run() {
             gate.isOpen = true;
-            return operator.run(`outbox retry ${store} --all --receiver-type depot --yes`);
+            return operator.run('work retry --all --type depot --yes');
           },
         },
       ],
