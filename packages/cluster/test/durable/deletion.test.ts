@@ -219,3 +219,15 @@ test('a deletion waits for the messages before it if onStart is only slow', asyn
   ).toEqual([1, undefined]);
   expect(await box.settle(box.boxes.exists('x'))).toBe(false);
 });
+
+test('a store without an index erases many replies too', async () => {
+  const box = await open({
+    store: Object.defineProperty(memoryStateStore()(), 'index', { value: undefined }),
+  });
+  const body = box.register(tellSecret);
+  await box.all(...Array.from({ length: 500 }, (_, at) => askWithKey(box, body, `key-${at}`)));
+  await box.settle(box.boxes.delete('x'));
+  expect(await countSecrets(box)).toBe(0);
+  await box.act((ctx) => (ctx.state.n = 3));
+  expect((await box.stored()).n).toBe(3);
+});
