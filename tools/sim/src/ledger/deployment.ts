@@ -414,6 +414,7 @@ export class Deployment {
       logger: this.#logger({}),
       entitiesMaxBytes: this.#settings.entitiesMaxBytes,
       ...(this.screening && { interceptors: [this.screening.createInterceptor(worker)] }),
+      ...(!this.#hasConsensus && { enableConsensus: false }),
       ...(this.#settings.hasDatabaseConsensus && { consensus: this.#consensusTables.consensus }),
       ...(this.#settings.hasRaft && {
         consensus: this.#replicas.observe(raft({ storage: fileStorage({ dir: 'data', segmentBytes }) })),
