@@ -1,7 +1,7 @@
 // Makes each call of a language model a step. The SDK receives only a complete, stored response, so it never runs a
 // tool for an attempt that is repeated, and a replay gives it the same parts as the first execution.
 
-import { allowUnstableValues } from '@actor/core/internal';
+import { allowUnstableValues } from '@actor/core/plugin';
 import type { Run, RunStepContext, StepOptions } from '@actor/workflow';
 import { APICallError, gateway, type LanguageModel, type UIMessageChunk, wrapLanguageModel } from 'ai';
 import { redacted, type RedactionOptions, redactingStep, SafeError } from './redaction.ts';

@@ -73,7 +73,7 @@ test.each<[string, Branch]>([
   ],
   [
     'a sleep in a function that has lost a race',
-    (run) => Promise.race([pay(run, 'ann'), (async () => void (await run.sleep('timeout', day)))()]),
+    (run) => Promise.race([pay(run, 'ann'), (async () => await run.sleep('timeout', day))()]),
   ],
   ['a child that nothing awaits', async (run) => void run.child('part', Job, 'child').catch(() => {})],
   ['a listener for a message', async (run) => void run.until('note').then(String)],
@@ -155,7 +155,7 @@ describe('a message for a wait in a function that has lost a race', () => {
 test('a wait that races a function gets its message, although a race inside that function has a loser', async () => {
   const world = new WalletWorld();
   const code = jobOf(async (run) => {
-    const timeout = async () => void (await run.sleep('timeout', day));
+    const timeout = async () => await run.sleep('timeout', day);
     const work = async () => (
       await Promise.race([run.step('quick', () => {}), timeout()]),
       run.sleep('rest', day)

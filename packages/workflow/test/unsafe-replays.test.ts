@@ -92,7 +92,7 @@ test.each(['has its reply', 'is in flight'])('a changed loop is stuck at a call 
 });
 
 describe('the clock and randomness', () => {
-  const sources = Object.entries({
+  const sources = Object.entries<() => unknown>({
     'Date.now()': () => Date.now(),
     'new Date()': () => new Date(),
     'performance.now()': () => performance.now(),

@@ -64,7 +64,7 @@ function wrap(owner: object, key: string, name: string): () => void {
 function createWrapper(original: Callable, name: string): Callable {
   const report = (): void => (isWatching ? replayedCode.context?.get()?.onUnstableValue?.(name) : undefined);
   const wrapper: Callable = new Proxy(original, {
-    apply: (_, self, args) => (report(), Reflect.apply(original, self, args) as unknown),
+    apply: (_, self, args) => (report(), Reflect.apply(original, self, args)),
     construct(_, args, target) {
       if (args.length === 0) report();
       return Reflect.construct(original, args, target === wrapper ? original : target) as object;

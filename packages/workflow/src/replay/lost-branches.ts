@@ -6,9 +6,11 @@
 
 import { upgradeHint } from '@actor/core/plugin';
 import { WorkflowError } from '../contract/workflow-error.ts';
+import type { StepIdentity } from '../history/step-id.ts';
 import type { Race, RaceObserver } from './race-entrants.ts';
-import type { Step } from './replay.ts';
 import { RunPromise } from './run-promise.ts';
+
+type Step = StepIdentity & { readonly promise: RunPromise };
 
 interface LostBranch {
   readonly waits: readonly Step[];

@@ -1,14 +1,22 @@
 // Compares what a run has sent with what a replay of its history would send: calls to entities, starts of children and
 // replies to asks. The history has only hashes of most of these. Whatever has no hash is accepted.
 
-import type { HistoryEntry, RunHistory, StartedStep } from '../contract/status.ts';
+import type { ChildAddress, HistoryEntry, RunHistory, StartedStep } from '../contract/status.ts';
 import type { Call } from '../history/calls.ts';
 import type { Receipt } from '../history/receipts.ts';
 import type { CallRecord } from '../history/records.ts';
-import type { Replay, StepRequest } from './replay.ts';
 import { hashInputs, hashSerialized } from '../history/starts.ts';
 import { stepIdOf } from '../history/step-id.ts';
 import type { Serialized } from '../history/values.ts';
+
+/** What a request of the workflow function sends. */
+interface Request {
+  readonly name: string;
+  readonly call?: Call | undefined;
+  readonly read?: Call | undefined;
+  readonly child?: ChildAddress | undefined;
+  readonly childInput?: Serialized;
+}
 
 type CallHashes = Pick<CallRecord, 'payloadHash' | 'receiverHash'>;
 
@@ -34,7 +42,7 @@ export const hashRead = ({ to, payload }: Call): string =>
 /** Says how the record of a call or a read differs from a request. A read and an ask may replace each other. */
 export function describeChangedCall(
   sent: Pick<HistoryEntry, 'payloadHash' | 'receiverHash' | 'readHash'>,
-  { name, call, read }: StepRequest,
+  { name, call, read }: Request,
 ): string | undefined {
   if (read !== undefined && differs(sent.readHash, hashRead(read)))
     return `read "${name}" from another entity or with other parameters`;
@@ -47,7 +55,7 @@ export function describeChangedCall(
 export const explainChange = (what: string): string =>
   `The run has ${what} than the code computes. Use run.since to keep the old value for runs that have already sent it.`;
 
-function describeChangedRequest(sent: HistoryEntry | StartedStep, request: StepRequest): string | undefined {
+function describeChangedRequest(sent: HistoryEntry | StartedStep, request: Request): string | undefined {
   const { child, childInput } = request;
   if (child === undefined) return describeChangedCall(sent, request);
   if (sent.child !== undefined && (sent.child.workflow !== child.workflow || sent.child.id !== child.id))
@@ -63,7 +71,7 @@ function describeChangedRequest(sent: HistoryEntry | StartedStep, request: StepR
  */
 export function findChangedMessage(
   { entries, started = [], replies = [], strict }: RunHistory,
-  { steps }: Replay,
+  steps: ReadonlyMap<string, { readonly request: Request }>,
   replayed: readonly Receipt[],
 ): { readonly step: string; readonly why: string } | undefined {
   // After `retry()`, the unchanged code of a non-strict round can take a new path, and give a step's name to another child.
