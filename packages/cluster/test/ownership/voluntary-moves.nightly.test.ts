@@ -14,6 +14,7 @@ const Job = protocol('job', {
   fail: tell(),
   note: tell(),
   call: ask<string, string>(),
+  read: ask<void, string>(),
   ticks: stream<void, number>(),
 });
 
@@ -61,8 +62,9 @@ function hostJobs(node: ClusterManager, nodeId: string, shards: number): void {
     note: () => void notes.push(nodeId),
     async call(_: unknown, id: string) {
       await pause(10);
-      return node.entities(Job).get(id).ask.run(0);
+      return node.entities(Job).get(id).ask.read();
     },
+    read: async () => pause(0).then(() => nodeId),
     async *ticks(ctx: { every(ms: number): AsyncIterable<number> }) {
       for await (const tick of ctx.every(100)) yield tick;
     },
