@@ -9,6 +9,7 @@ export async function startSingleNode(runtime?: Runtime): Promise<ClusterManager
     clusterName: 'shop',
     nodeName: 'a',
     transport,
+    enableConsensus: false,
     logger: silentLogger,
     runtime,
   });
