@@ -413,6 +413,7 @@ export class Deployment {
       joinAddresses: ['gateway', ...this.#workers].map((host) => ({ host, port: 1 })),
       logger: this.#logger({}),
       entitiesMaxBytes: this.#settings.entitiesMaxBytes,
+      enableConsensus: this.#hasConsensus,
       ...(this.screening && { interceptors: [this.screening.createInterceptor(worker)] }),
       ...(!this.#hasConsensus && { enableConsensus: false }),
       ...(this.#settings.hasDatabaseConsensus && { consensus: this.#consensusTables.consensus }),
