@@ -21,6 +21,7 @@ import { migrations } from './rows/migrations.ts';
 import { outbox } from './rows/outbox.ts';
 import { presence } from './rows/presence.ts';
 import { reminders } from './rows/reminders.ts';
+import { retryWindows } from './rows/retry-windows.ts';
 import { runMessages } from './rows/run-messages.ts';
 import { debounces, orderedQueues } from './rows/run-queues.ts';
 import { schedules } from './rows/schedules.ts';
@@ -53,6 +54,7 @@ const rows: readonly Row[] = [
   sockets,
   blobs,
   steps,
+  retryWindows,
   runMessages,
   undos,
   children,
