@@ -25,6 +25,7 @@ import {
   countInputs,
   deleteCleared,
   erase,
+  failedInputOf,
   holdersOf,
   isFull,
   isRunning,
@@ -32,6 +33,7 @@ import {
   type QueueSettings,
   recordStartError,
   release,
+  resolveFailed,
   setTimers,
   start,
   type State,
@@ -74,18 +76,8 @@ export function queueEntity(
       cancel,
       erase: async (ctx, { owner, after }) => erase(ctx, owner, after),
       count: async (ctx, { owner, after }) => countInputs(ctx, owner, after),
-      failed: ({ state: { current } }) =>
-        current?.startError === undefined
-          ? undefined
-          : { runId: current.job.runId, subject: current.job.subject, error: current.startError },
-      async resolveFailed(ctx, { runId, discards }) {
-        const { current } = ctx.state;
-        if (current?.startError === undefined || current.job.runId !== runId) return false;
-        if (discards) ctx.state.current = undefined;
-        else start(ctx, current.job);
-        await advance(ctx);
-        return true;
-      },
+      failed: failedInputOf,
+      resolveFailed,
       async clear(ctx) {
         Object.assign(ctx.state, { waiting: 0, cursor: ctx.state.last });
         // An order that was too high, or has started over, would keep discarding the key's inputs.

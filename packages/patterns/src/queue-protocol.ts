@@ -53,8 +53,12 @@ export type JobRange = { readonly after: string | undefined; readonly limit: num
 /** `older` asks the sender to check its stamp against the entity's clock, and to send the input again. */
 type AddRefusals = { full: void; older: { nowMs: number } };
 type Erasure = { readonly owner: Owner; readonly after: string | undefined };
-type FailedInput = { readonly runId: string; readonly subject: string | undefined; readonly error: string };
-type Resolution = { readonly runId: string; readonly discards: boolean };
+export type FailedInput = {
+  readonly runId: string;
+  readonly subject: string | undefined;
+  readonly error: string;
+};
+export type Resolution = { readonly runId: string; readonly discards: boolean };
 export type InputCount = { readonly count: number; readonly next: string | undefined };
 
 export type QueueMessages = HolderMessages & {

@@ -9,11 +9,13 @@ import { deletionsPerWriteMax, idleQueueKeepMs, itemKeyOf } from './hosting.ts';
 import { isOlder, outboxStampOf, type Stamp } from './input-order.ts';
 import type { Owner } from './owner.ts';
 import {
+  type FailedInput,
   type InputCount,
   type Job,
   type JobPage,
   type JobRange,
   type QueueMessages,
+  type Resolution,
   type RunQueueStatus,
   unstoredRefusal,
 } from './queue-protocol.ts';
@@ -277,6 +279,20 @@ export function start(ctx: Context, job: Job): void {
 export function recordStartError(ctx: Context, job: Job, why: string): void {
   ctx.state.current = { job, startError: why.slice(0, 1_000) };
   ctx.log.error({ runId: job.runId, why }, 'a queued run could not start; it is retried every minute');
+}
+
+export function failedInputOf({ state: { current } }: Context): FailedInput | undefined {
+  if (current?.startError === undefined) return undefined;
+  return { runId: current.job.runId, subject: current.job.subject, error: current.startError };
+}
+
+export async function resolveFailed(ctx: Context, { runId, discards }: Resolution): Promise<boolean> {
+  const { current } = ctx.state;
+  if (current?.startError === undefined || current.job.runId !== runId) return false;
+  if (discards) ctx.state.current = undefined;
+  else start(ctx, current.job);
+  await advance(ctx);
+  return true;
 }
 
 export async function deleteCleared(ctx: Context): Promise<void> {

@@ -45,6 +45,7 @@ test('an interrupted reminder delivery is retried even if the clock was set back
     dispatcher,
     runtime,
     logger: silentLogger,
+    whyUnknown: () => undefined,
     mayActivate: () => true,
   };
   const clock = new ReminderScheduler(options as unknown as ReminderSchedulerOptions);

@@ -76,7 +76,7 @@ export class Reminders implements EntityRemindersContext {
         options.send(id, { ...reminder, message, payload }, delivery);
       },
     });
-    this.scheduler = new ReminderScheduler({ ...common, dispatcher: this.dispatcher });
+    this.scheduler = new ReminderScheduler({ ...common, whyUnknown, dispatcher: this.dispatcher });
   }
 
   /**

@@ -17,7 +17,7 @@ import type { ReminderStore } from './reminder-store.ts';
 import type { TypeContext } from '../context/type-context.ts';
 
 export interface ReminderSchedulerOptions
-  extends TypeContext, Pick<DispatcherOptions, 'stores' | 'calendar' | 'mayActivate'> {
+  extends TypeContext, Pick<DispatcherOptions, 'stores' | 'calendar' | 'mayActivate' | 'whyUnknown'> {
   readonly dispatcher: Dispatcher;
 }
 
@@ -247,14 +247,15 @@ export class ReminderScheduler {
     entries: Iterable<ReminderEntry>,
     jumpMs: number | undefined,
   ): Promise<void> {
-    const { runtime, calendar, logger } = this.#options;
+    const { runtime, calendar, logger, whyUnknown } = this.#options;
     const nowMs = runtime.wallMs();
     const changes: Promise<void>[] = [];
-    for (const [id, name, { token, course, ...recurrence }] of entries) {
+    for (const [id, name, { token, course, message, ...recurrence }] of entries) {
+      const mayBeFixed = this.#newStores.has(store) && whyUnknown(message) === undefined;
       const isRetry = this.#schedulesAwaitingCorrection.delete(course);
       const correction =
         correctScheduleForClockJump(course, recurrence, nowMs, calendar, isRetry ? undefined : jumpMs) ??
-        (this.#newStores.has(store) ? scheduleExtraAttempt(course, nowMs) : undefined);
+        (mayBeFixed ? scheduleExtraAttempt(course, nowMs) : undefined);
       if (correction === undefined) continue;
       const alarm = this.#alarms.get(token);
       if (alarm?.isFiring === true) {
