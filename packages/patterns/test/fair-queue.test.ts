@@ -60,8 +60,9 @@ function scenario(
   });
   // The delay is drawn twice for each write.
   const host = withSlowWrites(app, () => ((helpers.writes += 0.5), 1));
-  return testCluster({ host, standalone: true, expectedErrors: [/is down/], timeoutMs: 1e9 }, (sim) =>
-    check(sim, helpers),
+  return testCluster(
+    { host, standalone: true, expectedErrors: [/is down/, /timeout|timed out/i], timeoutMs: 1e9 },
+    (sim) => check(sim, helpers),
   );
 }
 
@@ -179,6 +180,34 @@ test('a step keeps its order and rate while other tenants fill the pool', () =>
         expect(ms - (starts[at] ?? 0)).toBeGreaterThanOrEqual(2_000);
         expect(ms - (starts[at] ?? 0)).toBeLessThan(4_000);
       }
+    },
+  ));
+
+test("new runs don't overtake their tenant's stored backlog", () =>
+  scenario(
+    { atOnce: 1 },
+    (run, { hold, work }) => hold(() => run.step('post', work(200))),
+    async (sim, { log, start }) => {
+      const ids = Array.from({ length: 16 }, (_, at) => `a${at}`);
+      await start(sim, ids.slice(0, 8).join(' '));
+      await sim.sleep(600);
+      for (const id of ids.slice(8)) await start(sim, id).then(() => sim.sleep(150));
+      await sim.sleep(5_000);
+      expect(log).toEqual(ids);
+    },
+  ));
+
+test('a body that ignores its timeout keeps its slot until it ends', () =>
+  scenario(
+    { atOnce: 1 },
+    (run, { hold, work }) =>
+      hold(() =>
+        run.step('post', work(5_000), { timeoutMs: 1_000, retry: { max: 0, exhausted: 'throw' } }),
+      ).catch(() => {}),
+    async (sim, { times: starts, start }) => {
+      await start(sim, 'a1 b1');
+      await sim.sleep(12_000);
+      expect((starts[1] ?? 0) - (starts[0] ?? 0)).toBeGreaterThanOrEqual(5_000);
     },
   ));
 

@@ -126,6 +126,7 @@ export interface RunFields {
   /** The first 200 characters of the error's message. */
   readonly error: string | null;
   readonly due: Date | null;
+  /** The limit that the run is queued for, or `fairQueue/` while it keeps a slot of a fair queue between steps. */
   readonly limit: string | null;
   /** The run's sort key in the queue of its limit. The smallest key is next. */
   readonly turn: string | null;

@@ -73,6 +73,10 @@ export const LimitProtocol: Protocol<LimitMessages> = protocol('workflow-limit',
 
 const auditIntervalMs = 2_000;
 const storedAuditTimeoutMs = 5_000;
+/** A crash of a node causes fewer failures in a row. */
+const storedAuditFailuresBeforeWarning = 30;
+/** Together with the wait list, these requests fit into the stash. */
+const parkedRequestsMax = 400;
 /**
  * How long after offering a slot to a queued step the limit checks on that step. If the step still can't
  * start because its node is running the maximum number of steps (`stepsMax`), the slot goes to another step.
@@ -98,7 +102,8 @@ class LimitDriver {
   #recheckTimer: Timer | undefined;
   #hasWaitListTimer = false;
   #isWaitListRecheckScheduled = false;
-  #hasParkedRequests = false;
+  #parkedRequestCount = 0;
+  #storedAuditFailures = 0;
   #isAuditScheduled = false;
   #isInvitationAuditScheduled = false;
 
@@ -177,14 +182,17 @@ class LimitDriver {
    * Stashes the slot request of a parked step: see parked-steps.ts. The request is handled again when a parked step gets
    * a slot, or after the limit's next periodic check of the nodes.
    */
-  stashParkedRequest(): void {
-    this.#hasParkedRequests = true;
+  stashParkedRequest({ turn, waitsInMemory }: SlotRequest): void {
+    // The handler then replies that the step must queue.
+    if (waitsInMemory === true && this.#parkedRequestCount >= parkedRequestsMax)
+      return this.allocator.release(turn, this.nowMs);
+    this.#parkedRequestCount += 1;
     this.#ctx.stash();
   }
 
   #retryParkedRequests(): void {
-    if (!this.#hasParkedRequests || this.#ctx.stopping.aborted) return;
-    this.#hasParkedRequests = false;
+    if (this.#parkedRequestCount === 0 || this.#ctx.stopping.aborted) return;
+    this.#parkedRequestCount = 0;
     this.#ctx.unstashAll();
   }
 
@@ -275,15 +283,23 @@ class LimitDriver {
   /** Reads which slots of a pool are stored with their runs. Returns false if that fails. */
   async #auditStoredSlots(): Promise<boolean> {
     const answer = this.allocator.beginStoredAudit();
-    const survey = await surveyPool(this.#cluster, this.#name, { timeoutMs: storedAuditTimeoutMs }).catch(
-      (error: unknown) =>
-        this.#ctx.log.debug({ err: error }, 'failed to read the stored slots of a fair queue'),
-    );
-    answer(
-      survey?.stored.map(({ turn }) => turn),
-      this.nowMs,
-    );
-    return survey !== undefined;
+    try {
+      const { stored } = await surveyPool(this.#cluster, this.#name, { timeoutMs: storedAuditTimeoutMs });
+      answer(
+        stored.map(({ turn }) => turn),
+        this.nowMs,
+      );
+      this.#storedAuditFailures = 0;
+      return true;
+    } catch (error) {
+      answer(undefined, this.nowMs);
+      if (++this.#storedAuditFailures % storedAuditFailuresBeforeWarning === 0)
+        this.#ctx.log.warn(
+          { err: error },
+          "a fair queue can't find out which runs hold its slots, so its steps may wait",
+        );
+      return false;
+    }
   }
 
   #scheduleInvitationAudit(): void {
@@ -373,7 +389,7 @@ export function limitActor(cluster: ClusterManager): Actor<LimitMessages, { driv
         //   must join that queue too, or this step would overtake them.
         if (allocator.grantedCount < grantedCount || fromMs === undefined) driver.notifyWaitList();
         if (fromMs === 'soon') driver.stashOnWaitList();
-        if (fromMs === 'parked') driver.stashParkedRequest();
+        if (fromMs === 'parked') driver.stashParkedRequest(take);
         // Every slot that a parked step gets causes the requests of all others to be handled again.
         if (!wasParked) driver.runAllocator();
         return typeof fromMs === 'number' ? Math.max(0, fromMs - nowMs) : undefined;

@@ -16,10 +16,13 @@ export interface ParkedStep {
 
 interface TenantSteps {
   readonly all: Set<ParkedStep>;
-  /** In the order in which they became ready. */
   readonly ready: Set<ParkedStep>;
   readonly countByWorkflow: Map<string, number>;
 }
+
+/** Steps from the queue go first, in the order in which they became ready. The others follow by their sort keys. */
+const goesBefore = (later: ParkedStep, earlier: ParkedStep): boolean =>
+  earlier.workflow === undefined && (later.workflow !== undefined || later.turn < earlier.turn);
 
 export class ParkedSteps {
   readonly #steps = new Map<string, ParkedStep>();
@@ -34,11 +37,18 @@ export class ParkedSteps {
   }
 
   firstReadyStep(tenant: string): ParkedStep | undefined {
-    return this.#stepsByTenant.get(tenant)?.ready.values().next().value;
+    let first: ParkedStep | undefined;
+    for (const step of this.#stepsByTenant.get(tenant)?.ready ?? [])
+      if (first === undefined || goesBefore(step, first)) first = step;
+    return first;
   }
 
   has(turn: string): boolean {
     return this.#steps.has(turn);
+  }
+
+  hasReadyStep(tenant: string): boolean {
+    return (this.#stepsByTenant.get(tenant)?.ready.size ?? 0) > 0;
   }
 
   /** Returns the sort keys of the steps that are parked on a node. */

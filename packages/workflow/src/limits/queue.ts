@@ -45,6 +45,15 @@ export class QueueHead {
     if (known === undefined || turn < known) this.#readCursorByWorkflow.set(workflow, turn);
   }
 
+  /** Returns true if a run with a smaller sort key than this may be queued. */
+  mayHaveRunBefore(turn: string, skipped: ReadonlySet<string>): boolean {
+    const first = this.#cachedRuns.find(({ workflow }) => !skipped.has(workflow));
+    const cursors = [...this.#readCursorByWorkflow].flatMap(([workflow, from]) =>
+      skipped.has(workflow) ? [] : from,
+    );
+    return [first?.turn, this.#pendingRead?.from, ...cursors].some((key) => key !== undefined && key < turn);
+  }
+
   /**
    * Removes and returns the next run. Returns undefined if there is none, or if unread rows may come before
    * it.

@@ -326,6 +326,7 @@ export class SlotAllocator {
         : { recheckMs: fromMs - slotOfferLeadTimeMs };
     const search = this.queue.beginSearch();
     if (search !== undefined) return { read: search };
+    if (this.#pendingInvitationCount >= pendingInvitationsMax && this.#parkedSteps.isEmpty) return undefined;
     const passed = new Set<string>();
     for (let tenant; (tenant = this.#findNextTenant(passed)) !== undefined; passed.add(tenant)) {
       const action = this.#serve(tenant, fromMs, nowMs);
@@ -341,7 +342,7 @@ export class SlotAllocator {
     let fewest = this.#settings?.perTenant ?? Infinity;
     for (const tenant of this.#waitingTenants) {
       const count = this.#heldCountByTenant.get(tenant) ?? 0;
-      if (!this.queue.has(tenant) && this.#parkedSteps.firstReadyStep(tenant) === undefined)
+      if (!this.queue.has(tenant) && !this.#parkedSteps.hasReadyStep(tenant))
         this.#waitingTenants.delete(tenant);
       else if (count < fewest && !passed.has(tenant)) [next, fewest] = [tenant, count];
       if (fewest === 0) break;
@@ -351,15 +352,21 @@ export class SlotAllocator {
 
   /** Gives the next slot to the tenant, or returns the read that must come first. */
   #serve(tenant: string, fromMs: number, nowMs: number): AllocatorAction | undefined {
-    const ready = this.#parkedSteps.firstReadyStep(tenant);
-    if (ready !== undefined) {
-      this.#grantSlot(ready.turn, ready.node, fromMs, nowMs);
-      return { unparked: ready.turn };
-    }
-    if (this.#pendingInvitationCount >= pendingInvitationsMax) return undefined;
     const { perTenant, atOnce, perSecond } = this.#settings ?? {};
     const skipped = this.#parkedSteps.findSaturatedWorkflows(tenant, perTenant ?? atOnce ?? perSecond ?? 1);
-    for (let first; (first = this.queue.shift(tenant, skipped)) !== undefined;) {
+    const ready = this.#parkedSteps.firstReadyStep(tenant);
+    for (;;) {
+      // A step that has been at the head of this queue stays ahead of it.
+      if (
+        ready !== undefined &&
+        (ready.workflow !== undefined || !this.queue.mayHaveRunBefore(ready.turn, skipped))
+      ) {
+        this.#grantSlot(ready.turn, ready.node, fromMs, nowMs);
+        return { unparked: ready.turn };
+      }
+      if (this.#pendingInvitationCount >= pendingInvitationsMax) return undefined;
+      const first = this.queue.shift(tenant, skipped);
+      if (first === undefined) break;
       if (this.#slots.has(first.turn) || this.#parkedSteps.has(first.turn)) continue;
       this.#pendingInvitationCount += 1;
       this.#lastInvitedSortKey = first.turn;

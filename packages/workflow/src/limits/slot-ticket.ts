@@ -21,6 +21,11 @@ export interface TicketHost {
   tellsOf(limit: string): ActorRef<typeof LimitProtocol>['tell'] | undefined;
 }
 
+export interface RunningBody {
+  readonly isRunning: boolean;
+  readonly ended: Promise<void>;
+}
+
 interface TicketOptions {
   readonly terms: TicketTerms;
   readonly turn: string;
@@ -52,6 +57,7 @@ export class SlotTicket {
   readonly #withdrawal = new AbortController();
   /** The time of the limit's offer, until the step requests to start. */
   #invitedMs: number | undefined;
+  #body: RunningBody | undefined;
 
   constructor(cluster: ClusterManager, host: TicketHost, { terms, turn, runId, isInvited }: TicketOptions) {
     this.limit = terms.name;
@@ -89,15 +95,14 @@ export class SlotTicket {
   async acquireInMemory(waitMs: number): Promise<boolean> {
     const { signal } = this.#withdrawal;
     while (!signal.aborted) {
-      try {
-        return await this.#take(Math.min(waitMs, acquireTimeoutMs), true);
-      } catch (error) {
-        if (waitMs !== Infinity) break;
-        if (!isActorError(error, 'ACTOR_ASK_TIMEOUT'))
-          await pause(this.#cluster.system.runtime, retryDelayMs, signal);
-      }
+      const outcome = await this.#take(Math.min(waitMs, acquireTimeoutMs), true).catch((error: unknown) =>
+        isActorError(error, 'ACTOR_ASK_TIMEOUT') ? 'timeout' : false,
+      );
+      if (outcome === true) return true;
+      if (outcome === 'timeout') this.#host.markFull(this.#terms);
+      if (waitMs !== Infinity) break;
+      if (outcome === false) await pause(this.#cluster.system.runtime, retryDelayMs, signal);
     }
-    if (!signal.aborted) this.#host.markFull(this.#terms);
     return false;
   }
 
@@ -130,12 +135,21 @@ export class SlotTicket {
     this.#withdrawal.abort();
   }
 
-  markStarted(): void {
+  markStarted(body: RunningBody): void {
+    this.#body = body;
     if (this.#terms.perSecond !== undefined) this.#host.tellsOf(this.limit)?.began(this.turn);
   }
 
-  /** Releases the slot, whether or not it was granted. The ticket can request it again. */
+  /**
+   * Releases the slot, whether or not it was granted. The ticket can request it again. If the step's body has outlasted
+   * its attempt, as after a timeout, this happens when the body ends.
+   */
   release(): void {
+    if (this.#body?.isRunning === true) return void this.#body.ended.then(() => this.#give());
+    this.#give();
+  }
+
+  #give(): void {
     if (this.forget()) this.#host.tellsOf(this.limit)?.give(this.turn);
   }
 

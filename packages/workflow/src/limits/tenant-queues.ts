@@ -47,6 +47,13 @@ export class TenantQueues {
     this.#headOf(tenantOfTurn(run.turn)).add(run);
   }
 
+  /** Returns true if the tenant of this sort key may have an earlier run in the queue. */
+  mayHaveRunBefore(turn: string, skipped: ReadonlySet<string>): boolean {
+    return (
+      !this.knowsAllTenants || this.#heads.get(tenantOfTurn(turn))?.mayHaveRunBefore(turn, skipped) === true
+    );
+  }
+
   /** Removes and returns the tenant's next run, unless unread rows may come before it. */
   shift(tenant: string, skipped: ReadonlySet<string>): QueuedRun | undefined {
     const run = this.#heads.get(tenant)?.shift(skipped);

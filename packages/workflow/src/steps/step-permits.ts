@@ -7,7 +7,7 @@
 import type { Runtime } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 import type { Wait } from '../history/history.ts';
-import type { SlotTicket, TicketTerms } from '../limits/slot-ticket.ts';
+import type { RunningBody, SlotTicket, TicketTerms } from '../limits/slot-ticket.ts';
 import { orderOfTurn } from '../limits/turn.ts';
 import type { Hold } from '../replay/holds.ts';
 import type { StepWork } from '../replay/replay.ts';
@@ -195,10 +195,11 @@ export class StepPermits {
   }
 
   /** Call it when the step's body starts. The run then decides when to release the slots of its pools. */
-  markStarted(): void {
-    this.#limitTicket?.markStarted();
-    for (const [holdId, ticket] of this.#poolTickets ?? []) this.#owner.heldSlots?.add(holdId, ticket);
-    this.#poolTickets?.clear();
+  markStarted(body: RunningBody): void {
+    if (this.#poolTickets === undefined) return;
+    for (const ticket of this.#tickets) ticket.markStarted(body);
+    for (const [holdId, ticket] of this.#poolTickets) this.#owner.heldSlots?.add(holdId, ticket);
+    this.#poolTickets.clear();
   }
 
   /** Makes a pending `acquire` stop waiting. */
