@@ -211,6 +211,20 @@ test('a body that ignores its timeout keeps its slot until it ends', () =>
     },
   ));
 
+test('a later step of a run that is cancelled without undo keeps the slot until its body ends', () =>
+  scenario(
+    { atOnce: 1 },
+    (run, { hold, work }) =>
+      hold(() => run.step('prepare', () => {}).then(() => run.step('post', work(10_000)))),
+    async (sim, { times: starts, start }) => {
+      await start(sim, 'a1 b1');
+      await sim.sleep(3_000);
+      await sim.app.runs.get('a1').cancel('now', { undo: false });
+      await sim.sleep(20_000);
+      expect((starts[1] ?? 0) - (starts[0] ?? 0)).toBeGreaterThanOrEqual(10_000);
+    },
+  ));
+
 test('tenants take turns at a limit that they share', () =>
   scenario(
     { atOnce: 10 },

@@ -58,6 +58,8 @@ type LimitMessages = {
   readonly take: AskSpec<SlotRequest, number | undefined>;
   readonly began: TellSpec<string>;
   readonly give: TellSpec<string>;
+  /** Moves a stored slot of a pool to a node. */
+  readonly keep: TellSpec<Pick<SlotRequest, 'turn' | 'node'>>;
   readonly queued: TellSpec<QueueNotice>;
 };
 
@@ -68,6 +70,7 @@ export const LimitProtocol: Protocol<LimitMessages> = protocol('workflow-limit',
   take: ask<SlotRequest, number | undefined>(),
   began: tell<string>(),
   give: tell<string>(),
+  keep: tell<Pick<SlotRequest, 'turn' | 'node'>>(),
   queued: tell<QueueNotice>(),
 });
 
@@ -395,6 +398,9 @@ export function limitActor(cluster: ClusterManager): Actor<LimitMessages, { driv
         return typeof fromMs === 'number' ? Math.max(0, fromMs - nowMs) : undefined;
       },
       began: handler(({ allocator, nowMs }, turn: string) => allocator.markStarted(turn, nowMs)),
+      keep: handler(({ allocator, nowMs }, { turn, node }: Pick<SlotRequest, 'turn' | 'node'>) =>
+        allocator.moveToNode(turn, node, nowMs),
+      ),
       give: handler((driver, turn: string) => {
         driver.allocator.waitList.remove(turn);
         driver.allocator.release(turn, driver.nowMs);

@@ -220,6 +220,11 @@ export class SlotAllocator {
     if (invitedRun !== undefined) this.queue.add(invitedRun);
   }
 
+  moveToNode(turn: string, node: string, nowMs: number): void {
+    this.release(turn, nowMs);
+    this.#addSlot(turn, { node, fromMs: undefined, isRateReserved: false });
+  }
+
   /** Returns true while the offer of this `invite` action is neither accepted nor declined. */
   awaitsReplyOf(run: QueuedRun): boolean {
     const slot = this.#slots.get(run.turn);

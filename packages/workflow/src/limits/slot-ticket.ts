@@ -21,11 +21,6 @@ export interface TicketHost {
   tellsOf(limit: string): ActorRef<typeof LimitProtocol>['tell'] | undefined;
 }
 
-export interface RunningBody {
-  readonly isRunning: boolean;
-  readonly ended: Promise<void>;
-}
-
 interface TicketOptions {
   readonly terms: TicketTerms;
   readonly turn: string;
@@ -57,7 +52,6 @@ export class SlotTicket {
   readonly #withdrawal = new AbortController();
   /** The time of the limit's offer, until the step requests to start. */
   #invitedMs: number | undefined;
-  #body: RunningBody | undefined;
 
   constructor(cluster: ClusterManager, host: TicketHost, { terms, turn, runId, isInvited }: TicketOptions) {
     this.limit = terms.name;
@@ -135,21 +129,12 @@ export class SlotTicket {
     this.#withdrawal.abort();
   }
 
-  markStarted(body: RunningBody): void {
-    this.#body = body;
+  markStarted(): void {
     if (this.#terms.perSecond !== undefined) this.#host.tellsOf(this.limit)?.began(this.turn);
   }
 
-  /**
-   * Releases the slot, whether or not it was granted. The ticket can request it again. If the step's body has outlasted
-   * its attempt, as after a timeout, this happens when the body ends.
-   */
+  /** Releases the slot, whether or not it was granted. The ticket can request it again. */
   release(): void {
-    if (this.#body?.isRunning === true) return void this.#body.ended.then(() => this.#give());
-    this.#give();
-  }
-
-  #give(): void {
     if (this.forget()) this.#host.tellsOf(this.limit)?.give(this.turn);
   }
 

@@ -1,16 +1,21 @@
 // The slots of pools that a loaded run holds. A slot that outlasts its first step is stored with the run's next write.
 // The node reports a slot until that write has succeeded, and the run releases a stored slot only after the write that
 // removes it. So the limit counts the slot at all times, also through a crash.
+//
+// As with any limit, a body that outlasts its attempt keeps the slot until it ends.
 
 import type { HeldSlot } from '../history/records.ts';
 import type { NodeSlots } from '../limits/node-slots.ts';
 import type { SlotTicket } from '../limits/slot-ticket.ts';
 import type { Hold } from '../replay/holds.ts';
+import type { StepBody } from '../steps/step-owner.ts';
 import type { Journal } from './journal.ts';
 
 export class HeldSlots {
   readonly #journal: Journal;
   readonly #nodeSlots: NodeSlots;
+  readonly #runId: string;
+  readonly #holdsByBody = new Map<StepBody, readonly Hold[]>();
   /** The slots that only this node knows, by the id of their hold. */
   readonly #tickets = new Map<string, SlotTicket>();
   /** The slots that were removed from the history, until that is stored. */
@@ -18,7 +23,8 @@ export class HeldSlots {
   /** The tickets of the slots in the history, until those are stored. */
   readonly #unstored = new Map<HeldSlot, SlotTicket>();
 
-  constructor(journal: Journal, nodeSlots: NodeSlots) {
+  constructor(journal: Journal, nodeSlots: NodeSlots, runId: string) {
+    this.#runId = runId;
     this.#journal = journal;
     this.#nodeSlots = nodeSlots;
   }
@@ -40,6 +46,23 @@ export class HeldSlots {
     this.#tickets.set(holdId, ticket);
   }
 
+  addBody(holds: readonly Hold[], body: StepBody): void {
+    this.#holdsByBody.set(body, holds);
+    void body.ended.then(() => this.#holdsByBody.delete(body));
+  }
+
+  #runningBodiesOf(holdId: string): readonly Promise<void>[] {
+    return [...this.#holdsByBody].flatMap(([{ isRunning, ended }, holds]) =>
+      isRunning && holds.some(({ id }) => id === holdId) ? ended : [],
+    );
+  }
+
+  #release(holdId: string, ticket: SlotTicket): void {
+    const bodies = this.#runningBodiesOf(holdId);
+    if (bodies.length === 0) ticket.release();
+    else void Promise.all(bodies).then(() => ticket.release());
+  }
+
   /** Releases the slots of all other holds, and records those that have outlasted their first step. */
   retain(holds: readonly Hold[]): void {
     if (this.size === 0) return;
@@ -49,7 +72,7 @@ export class HeldSlots {
       const hold = holdsById.get(id);
       if (hold?.hasEntered === false) continue;
       this.#tickets.delete(id);
-      if (hold === undefined) ticket.release();
+      if (hold === undefined) this.#release(id, ticket);
       else {
         const slot = { id, limit: ticket.limit, turn: ticket.turn };
         added.push(slot);
@@ -85,13 +108,15 @@ export class HeldSlots {
         ticket.forget();
         this.#unstored.delete(slot);
       }
-    for (const slot of this.#removed) if (!isStored(slot)) this.#nodeSlots.releaseStored(slot);
+    for (const slot of this.#removed.filter((one) => !isStored(one)))
+      if (this.#runningBodiesOf(slot.id).length === 0) this.#nodeSlots.releaseStored(slot);
+      else this.#release(slot.id, this.#nodeSlots.takeOverStored(slot, this.#runId));
     this.#removed = this.#removed.filter(isStored);
   }
 
   /** Call it when the run is unloaded. The limit's audit decides about the slots whose write has an unknown outcome. */
   close(): void {
-    for (const ticket of this.#tickets.values()) ticket.release();
+    for (const [holdId, ticket] of this.#tickets) this.#release(holdId, ticket);
     for (const ticket of this.#unstored.values()) ticket.forget();
     this.#tickets.clear();
     this.#unstored.clear();

@@ -3,9 +3,15 @@
 import type { Logger } from '@actor/core';
 import type { History } from '../history/history.ts';
 import type { SlotTicket } from '../limits/slot-ticket.ts';
-import type { SlotsByHold } from '../replay/holds.ts';
+import type { Hold, SlotsByHold } from '../replay/holds.ts';
 import type { WorkflowHost } from '../worker/workflow-node.ts';
 import type { OpenCalls } from './open-calls.ts';
+
+/** The body of a step, which can outlast its attempt, as after a timeout. */
+export interface StepBody {
+  readonly isRunning: boolean;
+  readonly ended: Promise<void>;
+}
 
 /** The parts of a run that the execution of a step needs. */
 export interface StepOwner {
@@ -15,7 +21,10 @@ export interface StepOwner {
   readonly log: Logger;
   readonly openCalls: OpenCalls;
   /** A run in a batch has none, because it leaves the batch for a step that needs a slot. */
-  readonly heldSlots?: SlotsByHold & { add(holdId: string, ticket: SlotTicket): void };
+  readonly heldSlots?: SlotsByHold & {
+    add(holdId: string, ticket: SlotTicket): void;
+    addBody(holds: readonly Hold[], body: StepBody): void;
+  };
   /**
    * False while the node has no lease, in which case another node may own the run, and just before a reload.
    */

@@ -7,14 +7,14 @@
 import type { Runtime } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 import type { Wait } from '../history/history.ts';
-import type { RunningBody, SlotTicket, TicketTerms } from '../limits/slot-ticket.ts';
+import type { SlotTicket, TicketTerms } from '../limits/slot-ticket.ts';
 import { orderOfTurn } from '../limits/turn.ts';
 import type { Hold } from '../replay/holds.ts';
 import type { StepWork } from '../replay/replay.ts';
 import type { Task } from '../replay/scheduler-types.ts';
 import type { UndoAttempt } from '../replay/undo-attempt.ts';
 import type { Permit } from '../worker/priority-semaphore.ts';
-import type { StepOwner } from './step-owner.ts';
+import type { StepBody, StepOwner } from './step-owner.ts';
 
 /** How long a step waits for one permit while it has another, and before it joins the queue of a pool. */
 const permitWaitMs = 250;
@@ -195,11 +195,12 @@ export class StepPermits {
   }
 
   /** Call it when the step's body starts. The run then decides when to release the slots of its pools. */
-  markStarted(body: RunningBody): void {
-    if (this.#poolTickets === undefined) return;
-    for (const ticket of this.#tickets) ticket.markStarted(body);
-    for (const [holdId, ticket] of this.#poolTickets) this.#owner.heldSlots?.add(holdId, ticket);
-    this.#poolTickets.clear();
+  markStarted(body: StepBody): void {
+    const { heldSlots } = this.#owner;
+    this.#limitTicket?.markStarted();
+    for (const [holdId, ticket] of this.#poolTickets ?? []) heldSlots?.add(holdId, ticket);
+    this.#poolTickets?.clear();
+    if (this.#work.holds !== undefined) heldSlots?.addBody(this.#work.holds, body);
   }
 
   /** Makes a pending `acquire` stop waiting. */
