@@ -49,9 +49,7 @@ export class TenantQueues {
 
   /** Returns true if the tenant of this sort key may have an earlier run in the queue. */
   mayHaveRunBefore(turn: string, skipped: ReadonlySet<string>): boolean {
-    return (
-      !this.knowsAllTenants || this.#heads.get(tenantOfTurn(turn))?.mayHaveRunBefore(turn, skipped) === true
-    );
+    return this.#heads.get(tenantOfTurn(turn))?.mayHaveRunBefore(turn, skipped) === true;
   }
 
   /** Removes and returns the tenant's next run, unless unread rows may come before it. */
