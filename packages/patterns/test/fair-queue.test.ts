@@ -75,7 +75,7 @@ interface Helpers {
   readonly log: string[];
   readonly times: number[];
   writes: number;
-  start(sim: TestCluster<App>, ids: string): Promise<void>;
+  readonly start: (sim: TestCluster<App>, ids: string) => Promise<void>;
 }
 
 const down = () => Promise.reject(new Error('the endpoint is down'));
