@@ -45,7 +45,7 @@ test('a child run starts even if its parent does not await it and immediately re
   );
   expect(await world.settle(one.run('first'))).toBe('ended');
   await world.pass(100);
-  expect(ran).toEqual(['first', 'last']);
+  expect(ran).toEqual(['step', 'first', 'step', 'last']);
 });
 
 test('a run whose inbox is full still receives the result of its child and the message that it is waiting for', async () => {

@@ -92,16 +92,17 @@ test('cancelling a step whose fake obeys the signal is not an error', () =>
     },
   ));
 
-test('a run that returns while a branch still makes calls fails the test', async () => {
+test('a run that returns while a branch still makes calls ends after them', async () => {
   const purchase = workflow(Purchase, async (run, cents) => {
     const pay = (id: string): Promise<number> => run.entities(Wallet).get(id).ask.pay(cents);
     void pay('ada').then(() => pay('shop'));
     return 'done';
   });
   const host = (cluster: ClusterManager, store: StateStoreFactory) => {
-    cluster.entities(wallet, { store });
-    return workflows(cluster, purchase, { store });
+    return { wallets: cluster.entities(wallet, { store }), runs: workflows(cluster, purchase, { store }) };
   };
-  const run = testCluster({ host }, (t) => t.app.get('7').run(100));
-  await expect(run).rejects.toThrow('purchase/7: the workflow function ended while its branches');
+  await testCluster({ host }, async (t) => {
+    await t.app.runs.get('7').run(100);
+    expect(await t.app.wallets.get('shop').ask.pay(0)).toBe(100);
+  });
 });
