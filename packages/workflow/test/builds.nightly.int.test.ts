@@ -95,7 +95,7 @@ test('the code as written has the intended effects and results', () => {
     reminders: approved,
     remindersWithCatch: approved,
     remindersWithFinally: approved,
-    losingHelper: ['fast-track ada', 'no second approval'],
+    losingHelper: ['', 'stuck: WORKFLOW_UNSAFE'],
     parent: ['', ['shipped', true]],
     child: shipped,
     'declined child': declined,

@@ -103,7 +103,7 @@ const functions = {
   remindersWithFinally: (run, effect, { log }) =>
     remindUntilApproved(run, effect, () => run.until('approve').finally(() => log?.info('decided'))),
 
-  /** The helper still awaits a message after it has lost the race, so it takes the first one. */
+  /** The helper still awaits a message after it has lost the race, so that message makes the run stuck. */
   async losingHelper(run, effect) {
     const fastTrack = async (): Promise<void> => {
       const { payload } = await run.until('approve');
