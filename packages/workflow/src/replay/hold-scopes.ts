@@ -3,7 +3,7 @@
 
 import type { AsyncContext } from '@actor/core/plugin';
 import type { StepIdentity } from '../history/step-id.ts';
-import type { Hold, HoldScope, Share } from './holds.ts';
+import type { Hold, HoldScope, Share } from './hold.ts';
 import type { Replay, Step, StepRequest, StepWork } from './replay.ts';
 import { RunPromise } from './run-promise.ts';
 

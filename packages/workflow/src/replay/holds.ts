@@ -1,36 +1,10 @@
-// Decides when a run needs the slot of a pool. A hold is one call of `SlotPool.hold`: a part of the workflow function
-// whose steps and waits share one slot. Its first step gets the slot together with its other permits. The run keeps the
-// slot until the hold ends, except while the hold only waits for a limit or a retry.
+// Decides when a run needs the slot of a pool. The first step of a hold gets the slot together with its other permits. The
+// run keeps the slot until the hold ends, except while the hold only waits for a limit or a retry.
 
 import type { Wait } from '../history/history.ts';
+import type { Hold, SlotsByHold } from './hold.ts';
 import type { Step } from './replay.ts';
 import type { Task } from './scheduler-types.ts';
-
-/** A tenant's share of a pool. */
-export interface Share {
-  readonly limit: string;
-  readonly tenantKey: string;
-  readonly atOnce: number;
-  readonly perTenant: number;
-}
-
-export interface Hold extends Share {
-  /** The hold's name, and its number among the round's holds with that name. */
-  readonly id: string;
-  readonly name: string;
-  state: 'open' | 'returned' | 'threw';
-  /** True once one of its steps has ended. From then on, its slot must outlast the node's memory. */
-  hasEntered: boolean;
-}
-
-/** The holds around a piece of a workflow function, outermost first. `owner` identifies that call of the function. */
-export interface HoldScope {
-  readonly owner: object;
-  readonly holds: readonly Hold[];
-}
-
-/** The slots that a loaded run has, by the id of their hold. */
-export type SlotsByHold = Pick<ReadonlySet<string>, 'has' | 'size'>;
 
 /** The index row of a run has room for this many slots. Further holds wait until one ends. */
 const slotsPerRunMax = 200;
@@ -40,7 +14,7 @@ type Waits = Readonly<Record<string, Wait>>;
 const isInBackoff = (waits: Waits, id: string, nowMs: number): boolean => (waits[id]?.dueMs ?? nowMs) > nowMs;
 
 /** Returns true if a step that is not active waits for a limit or for a retry. */
-export const isBlocked = (waits: Waits, id: string, nowMs: number): boolean =>
+const isBlocked = (waits: Waits, id: string, nowMs: number): boolean =>
   waits[id]?.turn !== undefined || isInBackoff(waits, id, nowMs);
 
 /** Leaves out the tasks that must wait for another task to get the slot of their hold. */
@@ -62,14 +36,37 @@ export function withOneRequestPerHold(
   });
 }
 
-/** Returns the open holds, except those in which every pending step is blocked. */
-export function findUnblockedHolds(
+/** Returns true if the task needs a slot of this limit or pool. */
+export const needsSlotOf = ({ work }: Task, limit: string | undefined): boolean =>
+  limit !== undefined &&
+  (limit === work.limit?.name || work.holds?.some((hold) => hold.limit === limit) === true);
+
+/** Returns the holds of the active tasks, and the open holds, except those in which every pending step is blocked. */
+export function findHoldsInUse(
   open: Iterable<Hold>,
   pending: Iterable<Step>,
-  isStepBlocked: (step: Step) => boolean,
+  active: ReadonlyMap<string, Task>,
+  waits: Waits,
+  nowMs: number,
 ): readonly Hold[] {
-  const [blocked, busy] = [new Set<Hold>(), new Set<Hold>()];
-  for (const step of pending)
-    for (const hold of step.request.holds ?? []) (isStepBlocked(step) ? blocked : busy).add(hold);
-  return [...open].filter((hold) => busy.has(hold) || !blocked.has(hold));
+  const blocked = new Set<Hold>();
+  const inUse = new Set([...active.values()].flatMap(({ work }) => work.holds ?? []));
+  const busy = new Set<Hold>();
+  for (const { id, request } of pending) {
+    const isWaiting = request.work !== undefined && !active.has(id) && isBlocked(waits, id, nowMs);
+    for (const hold of request.holds ?? []) (isWaiting ? blocked : busy).add(hold);
+  }
+  for (const hold of open) if (busy.has(hold) || !blocked.has(hold)) inUse.add(hold);
+  return [...inUse];
+}
+
+/** Like `findHoldsInUse`, for the next task of a cancelled run. It returns undefined until that is an undo. */
+export function findHoldsOfUndo(
+  task: Task | undefined,
+  isActive: boolean,
+  waits: Waits,
+  nowMs: number,
+): readonly Hold[] | undefined {
+  if (task?.kind !== 'undo') return undefined;
+  return !isActive && isBlocked(waits, task.id, nowMs) ? [] : (task.work.holds ?? []);
 }

@@ -8,7 +8,7 @@ import type { HistoryBounds } from '../history/bounds.ts';
 import type { Call } from '../history/calls.ts';
 import type { ParentRunAddress, WorkflowRunRound } from '../history/history.ts';
 import type { ValueCodec } from '../history/values.ts';
-import type { HoldScope } from './holds.ts';
+import type { HoldScope } from './hold.ts';
 
 export interface Child {
   readonly workflow: string;

@@ -7,7 +7,7 @@
 import type { HeldSlot } from '../history/records.ts';
 import type { NodeSlots } from '../limits/node-slots.ts';
 import type { SlotTicket } from '../limits/slot-ticket.ts';
-import type { Hold } from '../replay/holds.ts';
+import type { Hold } from '../replay/hold.ts';
 import type { StepBody } from '../steps/step-owner.ts';
 import type { Journal } from './journal.ts';
 

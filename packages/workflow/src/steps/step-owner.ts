@@ -3,7 +3,7 @@
 import type { Logger } from '@actor/core';
 import type { History } from '../history/history.ts';
 import type { SlotTicket } from '../limits/slot-ticket.ts';
-import type { Hold, SlotsByHold } from '../replay/holds.ts';
+import type { Hold, SlotsByHold } from '../replay/hold.ts';
 import type { WorkflowHost } from '../worker/workflow-node.ts';
 import type { OpenCalls } from './open-calls.ts';
 

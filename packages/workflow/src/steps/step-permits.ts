@@ -9,7 +9,7 @@ import { pause } from '@actor/core/plugin';
 import type { Wait } from '../history/history.ts';
 import type { SlotTicket, TicketTerms } from '../limits/slot-ticket.ts';
 import { orderOfTurn } from '../limits/turn.ts';
-import type { Hold } from '../replay/holds.ts';
+import type { Hold } from '../replay/hold.ts';
 import type { StepWork } from '../replay/replay.ts';
 import type { Task } from '../replay/scheduler-types.ts';
 import type { UndoAttempt } from '../replay/undo-attempt.ts';
