@@ -38,8 +38,8 @@ class Dto {
 }
 class Model extends Dto {
   readonly #currency = 'EUR';
-  currency(): string {
-    return this.#currency;
+  toJSON(): object {
+    return { ...Object.fromEntries(Object.entries(this)), currency: this.#currency };
   }
 }
 
