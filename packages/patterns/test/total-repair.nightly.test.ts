@@ -1,6 +1,6 @@
 // Totals whose members or groups are restored, reset, or changed by code without the total.
 import { type ClusterManager, defineApp } from '@actor/cluster';
-import { ask, durable, live, protocol } from '@actor/core';
+import { ask, durable, live, message, protocol } from '@actor/core';
 import { type TestCluster, testCluster } from '@actor/testkit';
 import { expect, test } from 'vitest';
 import { callEveryMatch, manyEntities, total } from '../src/index.ts';
@@ -142,10 +142,11 @@ test.each<[string, number, (app: Sim['app']) => Promise<unknown>, RegExp[]]>([
 );
 
 test("a restored meter's reminders are counted, so that its shard keeps looking for due ones", () =>
-  simulate(async ({ app: { cluster, meter }, sleep }) => {
-    await meter.endsIn(3_600_000);
+  simulate(async ({ app: { cluster, meter, meters }, sleep }) => {
+    await meter.record({ tenant: 'a', wh: 100 });
+    await meters.remind('m', 'end', { afterMs: 3_600_000 }, message('erase'));
     const restore = await exportEntity(cluster, 'device', 'm');
-    await meter.endsIn(null);
+    await meters.forget('m', 'end');
     await restore();
     await sleep(11_000);
     expect(cluster.inspect().entities.find(({ kind }) => kind === 'device')?.reminders).toBe(1);
