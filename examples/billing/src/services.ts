@@ -3,7 +3,7 @@
 import type { Postgres } from '@actor/postgres';
 import type { Invoice, Message } from './protocols.ts';
 
-export type Payment = { id: string; status: 'succeeded' | 'processing' } | { status: 'declined' };
+type Payment = { id: string; status: 'succeeded' | 'processing' } | { status: 'declined' };
 
 export interface Services {
   db: Pick<Postgres, 'onCommit'>;

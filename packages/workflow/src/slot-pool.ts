@@ -15,7 +15,10 @@ import { endOfTenant, tenantKeyOf, tenantOfTurn } from './limits/turn.ts';
 import { RunApi } from './replay/run-api.ts';
 import { WorkflowNode } from './worker/workflow-node.ts';
 
-/** @experimental */
+/**
+ * The options of a {@link SlotPool}.
+ * @experimental
+ */
 export interface SlotPoolOptions {
   /** The names of the workflows whose runs call `hold`. */
   readonly workflows: readonly string[];
@@ -33,7 +36,10 @@ export interface OtherSlot {
   readonly runId: string;
 }
 
-/** @experimental */
+/**
+ * The runs of one tenant of a {@link SlotPool}.
+ * @experimental
+ */
 export interface PoolStatus {
   readonly holders: readonly string[];
   readonly waiting: number;

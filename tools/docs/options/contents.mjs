@@ -112,6 +112,7 @@ export const contents = {
     'patterns/total.ts totalOptions': '`total()`',
     'patterns/one-at-a-time.ts oneAtATimeOptions': '`oneAtATime()`',
     'patterns/debounce.ts debounceOptions': '`debounce()`',
+    'patterns/run-queue.ts subjectOptions': '`add()` of a queue',
     'patterns/fair-queue.ts fairQueueOptions': '`fairQueue()`',
     'patterns/mutex.ts mutexOptions': '`mutex()`',
     'patterns/semaphore.ts holdOptions': '`hold()`',
