@@ -204,6 +204,7 @@ export interface StartedStep extends Pick<
   readonly askedAt?: number | undefined;
 }
 
+/** An attempt of a step, a call or an undo that has failed. */
 export interface FailedAttempt extends Pick<HistoryEntry, 'kind' | 'name' | 'nth' | 'atMs' | 'tookMs'> {
   /** The number of the attempt, which starts at 1 again after `retry()`. */
   readonly attempt: number;
