@@ -1,6 +1,6 @@
 import { ask, durable, protocol, view } from '@actor/core';
 import { expect, test } from 'vitest';
-import { limits, type RetryOptions, type RunStepContext, type StepOptions } from '../src/index.ts';
+import { limits, type RetryOptions, type RunStepContext, type StepOptions, workflow } from '../src/index.ts';
 import { jobOf, Wallet, WalletWorld } from './wallet-world.ts';
 import { day, never } from './world.ts';
 
@@ -93,6 +93,20 @@ test.each([
     expect(times).toHaveLength(count);
   },
 );
+
+test('a run of a batch keeps its window through a crash in the first attempt', async () => {
+  const world = new WalletWorld();
+  let attempts = 0;
+  const Mail = protocol('job', { run: ask<string>() });
+  const mail = workflow(Mail, (run) => run.step('send', () => ((attempts += 1), never()), { retry }));
+  await world.settle((await world.node('a', mail)).startAll(['x']));
+  await world.until(() => attempts === 1);
+  world.kill('a');
+  await world.jump(2 * day);
+  const mails = await world.node('a', mail);
+  await world.pass(2 * minute);
+  expect([attempts, await world.settle(mails.count({ where: { state: 'stuck' } }))]).toEqual([1, 1]);
+});
 
 test('an undo has a window of its own, and does not run after it', async () => {
   const world = new WalletWorld();
