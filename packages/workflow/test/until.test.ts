@@ -1,5 +1,6 @@
 // Tests that every message that a run has accepted is consumed or reported.
 
+import { type Logger, silentLogger } from '@actor/core';
 import { describe, expect, test } from 'vitest';
 import { type Run, workflow } from '../src/index.ts';
 import { Job, World } from './world.ts';
@@ -106,8 +107,15 @@ describe('each message reaches the workflow function exactly once', () => {
   });
 });
 
-test('a finished run lists the messages that it never consumed', async () => {
+test('a finished run lists the messages that it never consumed, which is no cause for a warning', async () => {
   const world = new World();
+  const warnings: unknown[] = [];
+  const logger: Logger = {
+    ...silentLogger,
+    warn: (_: unknown, text: unknown) => warnings.push(text),
+    child: () => logger,
+  };
+  world.logger = logger;
   const one = (
     await world.node(
       'a',
@@ -121,6 +129,7 @@ test('a finished run lists the messages that it never consumed', async () => {
   expect((await world.settle(one.status())).unreadMessages).toEqual([
     { name: 'note', key: 'k', payload: 'late' },
   ]);
+  expect(warnings.join()).not.toContain('unread');
 });
 
 test.each<['note' | 'price', ...('note' | 'price')[]][]>([

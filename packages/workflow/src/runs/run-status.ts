@@ -22,7 +22,7 @@ export function reportSummary(
   if (state === 'stuck') run.log.error({ err, step }, 'a run is stuck');
   const unread = listUnreadMessages(history).map(({ name }) => name);
   if (unread.length > 0)
-    run.log.warn(
+    run.log.info(
       { count: unread.length, names: [...new Set(unread)] },
       'a run ended with unread messages; status() lists them in unreadMessages',
     );
