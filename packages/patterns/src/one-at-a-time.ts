@@ -8,7 +8,7 @@ import { createRunQueue, type RunQueue, type RunQueueOptions, runQueueRows } fro
 export interface OneAtATimeOptions<M extends WorkflowMessages = WorkflowMessages> extends RunQueueOptions<M> {
   /**
    * The maximum number of inputs that wait for one key. Further inputs of entities and runs wait in their outboxes, and the
-   * handle's `add` gets the refusal `full`.
+   * handle's `add` backs off.
    * @defaultValue 10_000
    */
   readonly waitingMax?: number | undefined;

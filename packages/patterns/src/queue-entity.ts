@@ -5,16 +5,9 @@
 // An input is retained until its run has ended. If the run can't start, no handler fails, and the start is
 // repeated every minute, so a deploy of a fix is enough to continue.
 
-import { durable, type Entity, refuse } from '@actor/core';
+import { durable, type Entity } from '@actor/core';
 import type { Stamp } from './input-order.ts';
-import {
-  type QueueMessages,
-  queueProtocol,
-  repeatableHeader,
-  stampHeader,
-  subjectHeader,
-  unstoredRefusal,
-} from './queue-protocol.ts';
+import { type QueueMessages, queueProtocol, stampHeader, subjectHeader } from './queue-protocol.ts';
 import {
   add,
   addFromOutbox,
@@ -27,12 +20,12 @@ import {
   erase,
   failedInputOf,
   holdersOf,
-  isFull,
   isRunning,
   list,
   type QueueSettings,
   recordStartError,
   release,
+  requireRoom,
   resolveFailed,
   setTimers,
   start,
@@ -56,12 +49,9 @@ export function queueEntity(
     },
     on: {
       add(ctx, input) {
+        requireRoom(ctx, input.subject !== undefined);
         if (input.subject !== undefined)
           return addFromOutbox(ctx, { ...input, subject: input.subject || undefined }, Queue);
-        if (isFull(ctx))
-          throw ctx.headers?.[repeatableHeader] === 'true'
-            ? unstoredRefusal(Queue, ctx.self.address, 'full')
-            : refuse(Queue, 'full');
         // A handle of the previous release states the subject in the header of that name.
         const subject = (ctx.headers?.[subjectHeader] ?? ctx.headers?.['subject']) || undefined;
         return add(
@@ -71,7 +61,10 @@ export function queueEntity(
           Queue,
         );
       },
-      submit: (ctx, value) => void addFromOutbox(ctx, { value, version, subject: ctx.statedSubject }, Queue),
+      submit(ctx, value) {
+        requireRoom(ctx);
+        addFromOutbox(ctx, { value, version, subject: ctx.statedSubject }, Queue);
+      },
       list,
       cancel,
       erase: async (ctx, { owner, after }) => erase(ctx, owner, after),

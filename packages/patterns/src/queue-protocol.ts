@@ -50,7 +50,10 @@ export type Job = StoredValue & Omit<WaitingInput<unknown>, 'input'>;
 type Addition = StoredValue & { readonly subject?: string };
 export type JobPage = { readonly jobs: readonly Job[]; readonly hasMore: boolean };
 export type JobRange = { readonly after: string | undefined; readonly limit: number };
-/** `older` asks the sender to check its stamp against the entity's clock, and to send the input again. */
+/**
+ * `older` asks the sender to check its stamp against the entity's clock, and to send the input again. Only a queue of the
+ * previous release refuses with `full`.
+ */
 type AddRefusals = { full: void; older: { nowMs: number } };
 type Erasure = { readonly owner: Owner; readonly after: string | undefined };
 export type FailedInput = {
@@ -81,14 +84,14 @@ export type QueueMessages = HolderMessages & {
   wake: TellSpec<number | undefined>;
   ended: TellSpec<RunEnded>;
   notStarted: TellSpec<Undelivered<unknown>>;
-  status: ViewSpec<void, RunQueueStatus, { full: void }, false>;
+  status: ViewSpec<void, RunQueueStatus, object, false>;
 };
 
 /** The header with the `Stamp` of an `add`. It can't be in the payload, which a repeat with the same key must not change. */
 export const stampHeader = 'queue-stamp';
 /** The header with the `subject` option of an `add`, or an empty string. It always overrides an inherited one. */
 export const subjectHeader = 'queue-subject';
-/** The header that marks an `add` with an idempotency key. */
+/** The header that keeps a queue of the previous release from storing its refusal `full` as the reply to a key. */
 export const repeatableHeader = 'queue-repeatable';
 
 export function queueProtocol(
@@ -110,7 +113,7 @@ export function queueProtocol(
     wake: tell<number | undefined>(),
     ended: tell<RunEnded>(),
     notStarted: tell<Undelivered<unknown>>(),
-    status: view<void, RunQueueStatus, { full: void }>(),
+    status: view<void, RunQueueStatus>(),
   });
 }
 

@@ -1,8 +1,8 @@
 // The state of one key's queue, and the changes that the handlers of queue-entity.ts make to it.
 
-import { ActorError, collection, type DurableContext, message, type Protocol } from '@actor/core';
-import { messageOf } from '@actor/core/plugin';
-import type { WorkflowMessages } from '@actor/workflow';
+import { collection, type DurableContext, message, type Protocol } from '@actor/core';
+import { backpressureError, messageOf } from '@actor/core/plugin';
+import type { UrgentCallers, WorkflowMessages } from '@actor/workflow';
 import type { FailedInputs } from './failed-inputs.ts';
 import { type Holder, type HolderChecks, reminderTimeAfter } from './holder-checks.ts';
 import { deletionsPerWriteMax, idleQueueKeepMs, itemKeyOf } from './hosting.ts';
@@ -55,6 +55,7 @@ export interface State {
 
 export type Args = QueueSettings & {
   readonly checks: HolderChecks;
+  readonly urgentCallers: UrgentCallers;
   readonly failedInputs: FailedInputs;
   randomId(): string;
 };
@@ -73,7 +74,6 @@ export const statusOf = ({ waiting, current }: Readonly<State>): RunQueueStatus 
 
 const numberOf = (runId: string): number => Number(runId.split('-').at(-1));
 
-export const isFull = ({ state, args }: Context): boolean => state.waiting >= args.waitingMax;
 export const isRunning = ({ current }: State): boolean =>
   current !== undefined && current.startError === undefined;
 export const isIdle = ({ current, waiting }: Readonly<State>): boolean =>
@@ -108,23 +108,18 @@ export function add(
   return runId;
 }
 
-/**
- * Adds an input from an outbox, where it stays while the queue is full. A run of the queue's own workflow may exceed the
- * limit, because the queue may be waiting for that run.
- */
-export function addFromOutbox(
+/** Makes the sender wait while the queue is full, unless it is a run that must not wait. */
+export function requireRoom({ args, state, sender }: Context, isCallOfRun = false): void {
+  if (state.waiting < args.waitingMax) return;
+  if (isCallOfRun && args.urgentCallers.check(sender?.address ?? '')) return;
+  throw backpressureError(`The queue is full: ${state.waiting} inputs wait (waitingMax).`);
+}
+
+export const addFromOutbox = (
   ctx: Context,
   input: Omit<Job, 'runId'>,
   Queue: Protocol<QueueMessages>,
-): string {
-  const { args, state } = ctx;
-  if (isFull(ctx) && ctx.sender?.address.startsWith(`entity://${args.workflow.name}/`) !== true)
-    throw new ActorError(
-      'ACTOR_MAILBOX_FULL',
-      `The queue is full: ${state.waiting} inputs wait (waitingMax).`,
-    );
-  return add(ctx, input, outboxStampOf(ctx, args.order?.(readValue(input, args))), Queue);
-}
+): string => add(ctx, input, outboxStampOf(ctx, ctx.args.order?.(readValue(input, ctx.args))), Queue);
 
 function enqueue(ctx: Context, input: Omit<Job, 'runId'>): string {
   const { state, args } = ctx;

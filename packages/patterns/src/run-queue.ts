@@ -27,7 +27,13 @@ import {
   shown,
   toTaggedJson,
 } from '@actor/core/plugin';
-import type { InputOf, Run, WaitOptions, WorkflowMessages } from '@actor/workflow';
+import {
+  UrgentCallers,
+  type InputOf,
+  type Run,
+  type WaitOptions,
+  type WorkflowMessages,
+} from '@actor/workflow';
 import { FailedInputs } from './failed-inputs.ts';
 import { fieldsSchema } from './fields-schema.ts';
 import { HolderChecks } from './holder-checks.ts';
@@ -93,8 +99,9 @@ export interface ListInputsOptions extends WaitOptions {
 export interface RunQueueHandle<I> extends Pick<EntityFinder<{ waiting: number }>, 'find' | 'count'> {
   /**
    * Stores an input, and resolves with the id of the run that it gets. The call is retried through crashes, and takes
-   * effect once. Pass an idempotency `key` if you may repeat it. After `full`, a repeat with that key can succeed.
-   * @throws {@link ActorError} ACTOR_PAYLOAD_INVALID for an invalid or oversized input, or the refusal `full`.
+   * effect once. Pass an idempotency `key` if you may repeat it. It backs off while the queue is full.
+   * @throws {@link ActorError} ACTOR_PAYLOAD_INVALID for an invalid or oversized input, or the retryable
+   * ACTOR_MAILBOX_FULL if the queue stays full for half of `timeoutMs`.
    */
   add(input: I, options?: AddOptions): Promise<string>;
   /** Returns a page of the inputs that wait behind a key's current run, oldest first. The last page has no `next`. */
@@ -119,7 +126,7 @@ export interface RunQueueHandle<I> extends Pick<EntityFinder<{ waiting: number }
 
 /** Runs a workflow with inputs of the type `I`. It is also the protocol of its entities, whose ids are the keys. */
 export interface RunQueue<I> extends Protocol<{
-  status: ViewSpec<void, RunQueueStatus, { full: void }, false>;
+  status: ViewSpec<void, RunQueueStatus, object, false>;
 }> {
   /** Hosts the queues on this node. Host the workflow too. */
   host(cluster: ClusterManager, options?: HostOptions): RunQueueHandle<I>;
@@ -208,10 +215,8 @@ function createHandle(
           call,
         );
       if (options.debounce === undefined)
-        return send({ [repeatableHeader]: String(call.key !== undefined) }).catch((error: unknown) => {
-          if (!isRefusal(error, Queue, 'full')) throw error;
-          // A refusal that is not stored arrives with an unknown outcome.
-          throw new ActorError(error.code, error.message, { refusal: error.refusal, outcome: 'none' });
+        return send({ [repeatableHeader]: 'true' }).catch((error: unknown) => {
+          throw isRefusal(error, Queue, 'full') ? new ActorError('ACTOR_MAILBOX_FULL', error.message) : error;
         });
       const { runtime } = cluster.system;
       const [stamp, startMs] = [createStamp(cluster, options.order?.(value)), runtime.monotonicMs()];
@@ -277,9 +282,16 @@ export function createRunQueue(name: string, options: Settings): RunQueue<unknow
     host(cluster, hosting) {
       const checks = new HolderChecks(cluster, name, [options.workflow]);
       const failedInputs = new FailedInputs(cluster.system.runtime);
+      const urgentCallers = new UrgentCallers(cluster, options.workflow.name);
       cluster.entities(entity, {
         ...hosting,
-        args: () => ({ ...options, checks, failedInputs, randomId: () => randomIdOn(cluster) }),
+        args: () => ({
+          ...options,
+          checks,
+          urgentCallers,
+          failedInputs,
+          randomId: () => randomIdOn(cluster),
+        }),
         hooks: {
           library: 'type',
           warnings: () => checks.warnings(),

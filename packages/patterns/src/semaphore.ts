@@ -15,7 +15,15 @@ import {
   tell,
 } from '@actor/core';
 import { optionRules as rules, optionsError, type OptionRows, OptionTable, shown } from '@actor/core/plugin';
-import { FinalError, type RetryOptions, type Run, type WorkflowMessages, workflows } from '@actor/workflow';
+import {
+  FinalError,
+  type RetryOptions,
+  type Run,
+  type StepContext,
+  type WorkflowMessages,
+  workflowNameOf,
+  workflows,
+} from '@actor/workflow';
 import { HolderChecks } from './holder-checks.ts';
 import { type HostOptions, workflowRule } from './hosting.ts';
 import { type HoldingRun, type SlotRequest, waitForSlot, waitWorkflow } from './slot-wait.ts';
@@ -133,7 +141,8 @@ export function createSemaphore(
       given?: HoldOptions,
     ): Promise<Awaited<T>> {
       const untilMs = deadlineOfHold(run, key, given);
-      return holdSlot(run, { Slots, Wait, step, key, entityId: entityIdOf(key), untilMs }, body);
+      const request = { Slots, Wait, workflows: options.workflows, step, key, untilMs };
+      return holdSlot(run, { ...request, entityId: entityIdOf(key) }, body);
     },
     host(cluster, hosting) {
       const isOld = (): boolean => cluster.status() === 'running' && !cluster.hasVersion(9);
@@ -163,7 +172,14 @@ async function holdSlot<T>(run: HoldingRun, request: SlotRequest, body: () => T)
   const hasTimeout = untilMs !== Infinity;
   const timeoutError = (cause?: unknown) => holdTimeoutError(Slots.name, key, cause);
   const { acquire, release } = run.entities(Slots).get(entityId).ask;
-  const id = await run.step(`${step}: ticket`, (context) => context.key);
+  // The check is in a step, so that no `catch` hides it, and a run that has its ticket can still release the slot.
+  const createTicket = (context: StepContext): string => {
+    const workflow = workflowNameOf(run);
+    if (request.workflows.some(({ name }) => name === workflow)) return context.key;
+    const message = `of "${Slots.name}" must include "${workflow}", which calls hold`;
+    throw optionsError([{ path: 'workflows', message }]);
+  };
+  const id = await run.step(`${step}: ticket`, createTicket, { retry: { max: 0 } });
   const acquired = acquire(
     { id, tenant: key, runId: run.id },
     {

@@ -41,7 +41,7 @@ test(`${size} waiting inputs run in order`, () => {
   return withFaults({ ...options, host }, async ({ call, disrupt, until }) => {
     const blocker = await call((app) => app.queue.add(-1));
     const order = await sendAll((number) => call((app) => app.queue.add(number)));
-    await expect(call((app) => app.queue.add(0))).rejects.toMatchObject({ refusal: { name: 'full' } });
+    await expect(call((app) => app.queue.add(0))).rejects.toMatchObject({ code: 'ACTOR_MAILBOX_FULL' });
     await call((app) => app.queue.cancel(blocker));
     await disrupt(3, 2 * size);
     await until(() => ran.length >= size);

@@ -1,6 +1,6 @@
 // A random workload for `oneAtATime` or `debounce`, and the model that its runs must match.
 import type { ClusterManager } from '@actor/cluster';
-import { ask, durable, isRefusal, protocol, reliable, tell } from '@actor/core';
+import { ask, durable, isActorError, protocol, reliable, tell } from '@actor/core';
 import type { RandomStream } from '@actor/core/testkit';
 import { workflow, workflows } from '@actor/workflow';
 import { expect } from 'vitest';
@@ -76,7 +76,7 @@ export function runQueueModel(kind: 'fifo' | 'debounce', random: RandomStream) {
       );
       record.storedMs = now();
     } catch (error) {
-      if (kind !== 'fifo' || name === 'run' || !isRefusal(error, Queue, 'full')) throw error;
+      if (kind !== 'fifo' || name === 'run' || !isActorError(error, 'ACTOR_MAILBOX_FULL')) throw error;
       refused.add(input.index);
     }
   }

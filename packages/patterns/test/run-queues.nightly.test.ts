@@ -1,5 +1,5 @@
 import { defineApp } from '@actor/cluster';
-import { ask, durable, isRefusal, protocol, withHeaders } from '@actor/core';
+import { ask, durable, protocol, withHeaders } from '@actor/core';
 import { sleepOn, testCluster } from '@actor/testkit';
 import { FinalError, workflow, workflows } from '@actor/workflow';
 import { describe, expect, test } from 'vitest';
@@ -9,6 +9,7 @@ import { debounce, oneAtATime, type RunQueue } from '../src/index.ts';
 /** An input's first letter is its key. */
 const by = (text: string) => text.slice(0, 1);
 const Job = protocol('job', { run: ask<string>() });
+const full = { code: 'ACTOR_MAILBOX_FULL', retryable: true, outcome: 'none' };
 
 function setUp(Queue: RunQueue<string>, { stepMs = 3_000, Hosted = Job, log = [] as string[] } = {}) {
   const sender = durable(
@@ -78,24 +79,24 @@ describe('oneAtATime', () => {
     });
   });
 
-  test('a full queue refuses the input of a caller, and those of an entity wait in order', async () => {
+  test('a full queue rejects the input of a caller, and those of an entity wait in order', async () => {
     const Queue = oneAtATime('queue', { workflow: Job, by, waitingMax: 1 });
     const { log, options } = setUp(Queue);
-    await testCluster({ ...options, expectedErrors: [/is full/] }, async ({ app, sleep }) => {
+    await testCluster(options, async ({ app, sleep }) => {
       for (const text of ['a1', 'a2', 'a3', 'a5']) await app.sender.send(text);
       await sleep(1_000);
-      await expect(app.queue.add('a4')).rejects.toSatisfy((error) => isRefusal(error, Queue, 'full'));
+      await expect(app.queue.add('a4', { timeoutMs: 1_000 })).rejects.toMatchObject(full);
       await sleep(20_000);
       expect(log).toEqual(['a1', 'a2', 'a3', 'a5']);
     });
   });
 
-  test('an input that was refused as full is added once by a repeat with its key', async () => {
+  test('an input that was rejected as full is added once by a repeat with its key', async () => {
     const { log, options } = setUp(oneAtATime('queue', { workflow: Job, by, waitingMax: 1 }));
     await testCluster(options, async ({ app, sleep }) => {
       for (const text of ['a1', 'a2']) await app.queue.add(text);
-      const add = () => app.queue.add('a3', { key: 'k' });
-      await expect(add()).rejects.toMatchObject({ refusal: { name: 'full' }, outcome: 'none' });
+      const add = () => app.queue.add('a3', { key: 'k', timeoutMs: 1_000 });
+      await expect(add()).rejects.toMatchObject(full);
       await sleep(4_000);
       expect(await add()).toBe(await add());
       await sleep(10_000);

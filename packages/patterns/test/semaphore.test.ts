@@ -75,12 +75,20 @@ test.each(['fail', 'again', 'be cancelled without an undo'] as const)(
   },
 );
 
-test('a workflow that the lock does not list gets an error instead of the lock', async () => {
-  const { log, options } = setUp(mutex('lock', { workflows: [] }));
-  await expect(testCluster(options, ({ app }) => app.runs.get('a').start({ key: 'db' }))).rejects.toThrow(
-    /Add the workflow of entity:\/\/job\/a/,
-  );
-  expect(log).toEqual([]);
+test('a run whose workflow the lock does not list is stuck, and continues after a fix', async () => {
+  const [{ options }, fixed] = [setUp(mutex('lock', { workflows: [] })), setUp(Lock)];
+  await testCluster({ ...options, expectedErrors: [/must include/] }, async (sim) => {
+    await sim.app.runs.get('a').start({ key: 'db' });
+    await sim.sleep(1_000);
+    expect(await sim.app.runs.get('a').status()).toMatchObject({
+      state: 'stuck',
+      error: { message: expect.stringContaining('of "lock" must include "job"') },
+    });
+    await sim.deploy(fixed.options.host);
+    await sim.app.runs.get('a').retry();
+    await sim.app.end('a');
+    expect(fixed.log).toEqual(['+a', '-a']);
+  });
 });
 
 test("a tenant's backlog leaves slots free, and a free slot goes to the tenant that holds the fewest", async () => {

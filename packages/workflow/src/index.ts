@@ -25,7 +25,8 @@ export {
   type RunProtocolMessages,
   type RunRefusals,
 } from './handle/run-protocol.ts';
-export { sendSignal, untilSignal } from './replay/signals.ts';
+export { UrgentCallers } from './handle/urgent-callers.ts';
+export { sendSignal, untilSignal, workflowNameOf } from './replay/signals.ts';
 export type * from './contract/status.ts';
 export { workflow, type Workflow, type WorkflowOptions } from './contract/workflow.ts';
 export { WorkflowError, type WorkflowErrorCode } from './contract/workflow-error.ts';

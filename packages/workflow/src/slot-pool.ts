@@ -12,7 +12,7 @@ import { WorkflowDirectory } from './handle/directory.ts';
 import { isTransient, retryAsk } from './handle/retry-ask.ts';
 import { poolPrefix, surveyPool } from './limits/pool-slots.ts';
 import { endOfTenant, tenantKeyOf, tenantOfTurn } from './limits/turn.ts';
-import { RunApi } from './replay/run-api.ts';
+import { requireRun } from './replay/signals.ts';
 import { WorkflowNode } from './worker/workflow-node.ts';
 
 /**
@@ -173,10 +173,3 @@ const retry = <T>(
   options: WaitOptions | undefined,
   ask: (call: AskOptions) => Promise<T>,
 ) => retryAsk(cluster.system.runtime, waitOptions.read(options), ask);
-
-function requireRun(run: object): RunApi {
-  if (run instanceof RunApi) return run;
-  throw optionsError([
-    { path: 'run', message: 'must be the first argument of the workflow function, not a copy of it' },
-  ]);
-}

@@ -143,6 +143,17 @@ export function overloadedError(actor: string): ActorError {
 export const isOverloadedError = (error: unknown): boolean =>
   isActorError(error, 'ACTOR_MAILBOX_FULL') && error.details['isOverloaded'] === true;
 
+/**
+ * Creates the error with which a `durable()` handler asks for its message again later. An outbox message waits, and a
+ * reliable call backs off. Like a refusal, it is no failure of the entity.
+ * @experimental
+ */
+export const backpressureError = (why: string): ActorError =>
+  new ActorError('ACTOR_MAILBOX_FULL', why, { details: { isBackpressure: true } });
+
+export const isBackpressureError = (error: unknown): error is ActorError =>
+  isActorError(error, 'ACTOR_MAILBOX_FULL') && error.details['isBackpressure'] === true;
+
 export function mailboxFullError(actor: string, capacity: number): ActorError {
   return new ActorError(
     'ACTOR_MAILBOX_FULL',

@@ -78,12 +78,16 @@ export interface StartReply extends RunStatus {
   readonly token?: string | undefined;
 }
 
+type StatusReply = RunStatus & { readonly parent?: ParentRunAddress | undefined };
+
 interface StatusRequest {
   /**
    * True to add the input and the next time of a schedule. The console and the CLI don't set it, because they show
    * the reply to operators who may not be allowed to read the input.
    */
   readonly withSchedule?: boolean | undefined;
+  /** True to add the run that has started this one as its child. The previous release ignores it. */
+  readonly withParent?: boolean | undefined;
 }
 
 /** A long poll. The run replies with {@link PendingPollReply} if it has no other reply within `waitMs`. */
@@ -218,7 +222,7 @@ export type RunMessages = {
   readonly 'workflow-start': AskSpec<StartRequest, StartReply>;
   readonly 'workflow-replace': AskSpec<StartRequest, StartReply>;
   readonly 'workflow-delete': AskSpec<void, void>;
-  readonly 'workflow-status': AskSpec<StatusRequest | undefined, RunStatus>;
+  readonly 'workflow-status': AskSpec<StatusRequest | undefined, StatusReply>;
   readonly 'workflow-view': ViewSpec<ViewParams | undefined, RunView>;
   /** Replies with the status once the run has ended or is stuck. */
   readonly 'workflow-result': AskSpec<ResultRequest | undefined, RunStatus>;
@@ -388,7 +392,7 @@ export const runMessages: RunMessages = {
   'workflow-start': startMessageSpec,
   'workflow-replace': startMessageSpec,
   'workflow-delete': ask<void, void>(),
-  'workflow-status': ask<StatusRequest | undefined, RunStatus>(),
+  'workflow-status': ask<StatusRequest | undefined, StatusReply>(),
   'workflow-view': view<ViewParams | undefined, RunView>(),
   'workflow-result': ask<ResultRequest | undefined, RunStatus>(
     objectSchema({ token: optional(rules.string), poll: pollRule }),
