@@ -1,75 +1,78 @@
-// Tests the expiry of an entity that can't start while earlier work waits for it.
+// Tests that an entity past its deadline keeps its data for as long as a fault holds up the work that may renew it.
 
 import { message } from '@actor/core';
 import { describe, expect, test } from 'vitest';
 import { Box, type Context, open, type Setup } from './harness.ts';
 
-type Opened = Awaited<ReturnType<typeof open>>;
+const hourMs = 3_600_000;
 
-describe('an entity that cannot start', () => {
-  const hourMs = 3_600_000;
-  const earlierWork: [string, (box: Opened) => Promise<unknown>][] = [
-    ['a reminder', (box) => box.act((ctx) => ctx.remind('add', { afterMs: 30_000 }, message('add', 1)))],
-    [
-      'an outbox message',
-      async (box) => {
-        const send = box.register((ctx: Context) => ctx.outbox(Box, 'x').tell.add(1));
-        await box.act((ctx) => ctx.remind('send', { afterMs: 30_000 }, message('run', send)), 'sender');
-      },
-    ],
-  ];
-  const faults: [string, (fail: () => void) => Setup['definition']][] = [
-    ['its onStart throws', (fail) => ({ onStart: (ctx) => void (ctx.state.n >= 100 && fail()) })],
-    [
-      'its state is unreadable',
-      (fail) => ({ apply: (state, n) => void (n === 100 && fail(), (state.n += n)) }),
-    ],
-  ];
+async function openBroken(fault: 'start' | 'state' | 'handler', work: 'reminder' | 'cron' | 'outbox') {
+  const code = { isBroken: false };
+  const failIn = (place: typeof fault): void => {
+    if (code.isBroken && place === fault) throw new Error('broken');
+  };
+  const definition: Setup['definition'] =
+    fault === 'state'
+      ? { apply: (state, n) => void (n === 100 && failIn('state'), (state.n += n)) }
+      : { onStart: (ctx) => void (ctx.state.n >= 100 && failIn('start')) };
+  const box = await open({ definition });
+  const renew = box.register((ctx: Context) => {
+    failIn('handler');
+    ctx.deleteAfter(null);
+  });
+  await box.act((ctx) => ctx.deleteAfter(100_000));
+  box.boxes.get('x').tell.add(100);
+  const send = box.register((ctx: Context) => ctx.outbox(Box, 'x').tell.run(renew));
+  const time = work === 'cron' ? { cron: '0 * * * * *' } : { afterMs: 30_000 };
+  await box.act(
+    (ctx) => ctx.remind('renew', time, message('run', work === 'outbox' ? send : renew)),
+    work === 'outbox' ? 'sender' : 'x',
+  );
+  await box.simulation.advance(20_000);
+  code.isBroken = true;
+  await box.simulation.advance(1.5 * hourMs);
+  return { box, code };
+}
 
-  describe.each(faults)('because %s', (_fault, define) => {
-    async function openBroken(addWork: (box: Opened) => Promise<unknown>) {
-      const fault = { isActive: false };
-      const fail = (): void => {
-        if (fault.isActive) throw new Error('broken');
-      };
-      const box = await open({ definition: define(fail)! });
-      await box.act((ctx) => ctx.deleteAfter(60_000));
-      box.boxes.get('x').tell.add(100);
-      await addWork(box);
-      await box.simulation.advance(20_000);
-      fault.isActive = true;
-      return { box, fault };
-    }
-
-    test.each(earlierWork)('expires after an hour although %s waits', async (work, addWork) => {
-      const { box } = await openBroken(addWork);
-      await box.simulation.advance(hourMs - 60_000);
-      expect(await box.settle(box.boxes.expiresAt('x'))).toBeDefined();
-      await box.simulation.advance(300_000);
-      expect(await box.settle(box.boxes.expiresAt('x'))).toBeUndefined();
-      // An outbox message is never dropped: it reaches the fresh entity.
-      expect((await box.stored()).n).toBe(work === 'a reminder' ? 0 : 1);
-      expect(box.warnings.filter((line) => /expired entity/.test(String(line['message'])))).toHaveLength(1);
-    });
+describe.each([
+  ['start', 'reminder'],
+  ['start', 'outbox'],
+  ['state', 'reminder'],
+  ['state', 'outbox'],
+  ['handler', 'reminder'],
+  ['handler', 'cron'],
+] as const)('with a faulty %s and a waiting renewal by %s, an entity past its deadline', (fault, work) => {
+  test('is renewed after the fix', async () => {
+    const { box, code } = await openBroken(fault, work);
+    code.isBroken = false;
+    await resolveFailed(box, false);
+    await box.simulation.advance(120_000);
+    expect([(await box.stored()).n, await box.settle(box.boxes.expiresAt('x'))]).toEqual([100, undefined]);
   });
 
-  test('is renewed by an earlier reminder if it recovers within the hour', async () => {
-    let isBroken = false;
-    const onStart = (): void => {
-      if (isBroken) throw new Error('broken');
-    };
-    const box = await open({ definition: { onStart } });
-    const renew = box.register((ctx: Context) => ctx.deleteAfter(null));
-    await box.act((ctx) => {
-      ctx.state.n = 5;
-      ctx.deleteAfter(60_000);
-      ctx.remind('renew', { afterMs: 30_000 }, message('run', renew));
-    });
-    await box.simulation.advance(20_000);
-    isBroken = true;
-    await box.simulation.advance(hourMs - 60_000);
-    isBroken = false;
-    await box.simulation.advance(300_000);
-    expect((await box.stored()).n).toBe(5);
+  test('can be deleted', async () => {
+    const { box } = await openBroken(fault, work);
+    await box.settle(box.boxes.delete('x'));
+    expect(await box.settle(box.boxes.expiresAt('x'))).toBeUndefined();
+  });
+
+  if (work !== 'reminder') return;
+  test('expires once the reminder is discarded', async () => {
+    const { box } = await openBroken(fault, work);
+    expect(await resolveFailed(box, true)).toBe(1);
+    await box.simulation.advance(60_000);
+    expect(await box.settle(box.boxes.exists('x'))).toBe(false);
   });
 });
+
+/** Retries or discards the failed reminders as an operator does, and resolves with their number. */
+async function resolveFailed(box: Awaited<ReturnType<typeof open>>, discards: boolean): Promise<number> {
+  const { cluster } = box;
+  const { items } = await box.settle(cluster.askConsole('findWork', { isFailed: true }));
+  for (const item of items) {
+    if (!('id' in item) || item.kind !== 'reminder') continue;
+    const request = { kind: item.type, id: item.id, name: item.name, occurrence: item.failure?.key ?? '' };
+    await box.settle(cluster.askConsole('resolveReminder', { ...request, discards }));
+  }
+  return items.length;
+}

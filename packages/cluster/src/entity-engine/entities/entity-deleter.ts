@@ -62,13 +62,13 @@ export class EntityDeleter {
     state: EntityState,
     isNeeded: () => boolean,
   ): ReturnType<typeof expireAtLoad> | undefined {
-    const { runtime, localSystem, logger } = this.#options;
+    const { runtime, localSystem } = this.#options;
     const expiry = activation.reminders?.expiry;
     if (expiry === undefined || !(expiry.mayHavePassed || activation.hasWaitingMessage(isExpiryCheck)))
       return undefined;
     const deleteIf = (condition: () => boolean): Promise<boolean> =>
       this.deleteIf(activation, state, state.receipts, condition);
-    return expireAtLoad({ activation, expiry, deleteIf, isNeeded, localSystem, runtime, logger });
+    return expireAtLoad({ activation, expiry, deleteIf, isNeeded, localSystem, runtime });
   }
 
   /**

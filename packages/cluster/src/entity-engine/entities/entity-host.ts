@@ -31,7 +31,6 @@ import type { LocalEntities } from './entity-router.ts';
 import { isExpiryCheck } from '../reminders/expiry-gate.ts';
 import { maintenanceError } from './maintenance.ts';
 import type { EntityTypeOutbox } from '../outbox/entity-type-outbox.ts';
-import { isOutage } from '../outbox/retry-policy.ts';
 import type { EntityState } from '../persistence/entity-state.ts';
 import type { Owner } from '../../clustering/ownership/ownership.ts';
 import { RememberedEntities } from './remembered-entities.ts';
@@ -390,10 +389,6 @@ export class EntityHost implements LocalEntities, ActivationHost {
       activation.startFailure ??
       (activation.stoppedDuringStart(left) ? { error: stoppedDuringStartError() } : undefined);
     const { resend } = this.#options;
-    const { error } = activation.startFailure ?? {};
-    activation.reminders?.expiry.recordStart(
-      fault !== undefined && !(isActorError(error) && isOutage(error)),
-    );
     this.#removeActivation(activation);
     if (activation.isPassivated) this.#stateLoader?.recordPassivation(activation);
     else this.#rememberedEntities?.restartLater(shard.number);

@@ -17,7 +17,7 @@ import {
 } from '../reminders/expiry-waits.ts';
 import type { TypeContext } from '../context/type-context.ts';
 
-export interface ExpiryAtLoadOptions extends Pick<TypeContext, 'runtime' | 'localSystem' | 'logger'> {
+export interface ExpiryAtLoadOptions extends Pick<TypeContext, 'runtime' | 'localSystem'> {
   readonly activation: Activation;
   readonly expiry: EntityExpiry;
   readonly deleteIf: ConditionalDelete;
@@ -32,14 +32,12 @@ export interface ExpiryAtLoadOptions extends Pick<TypeContext, 'runtime' | 'loca
 export async function expireAtLoad(
   options: ExpiryAtLoadOptions,
 ): Promise<'unneeded' | { readonly fault: unknown } | undefined> {
-  const { activation, expiry, deleteIf, isNeeded, runtime, logger } = options;
-  const { cannotStart } = expiry;
-  const isOnTime = (envelope: Envelope): boolean =>
-    !cannotStart && expiry.isOnTime(envelope, arrivalTimeOf(envelope));
+  const { activation, expiry, deleteIf, isNeeded, runtime } = options;
+  const isOnTime = (envelope: Envelope): boolean => expiry.isOnTime(envelope, arrivalTimeOf(envelope));
   const startMs = runtime.monotonicMs();
   while (isNeeded()) {
-    let verdict = expiry.decideExpiry(cannotStart);
-    if (verdict === 'expired' && !cannotStart && !activation.hasWaitingMessage(isOnTime)) {
+    let verdict = expiry.decideExpiry();
+    if (verdict === 'expired' && !activation.hasWaitingMessage(isOnTime)) {
       if (await activation.mayHaveEarlierMessage()) verdict = 'undecided';
       if (!isNeeded()) break;
       // The entity must read its queues, because only that removes the earlier message.
@@ -48,13 +46,8 @@ export async function expireAtLoad(
     if (verdict !== 'alive' && activation.hasWaitingMessage(isOnTime)) return undefined;
     if (verdict === 'expired') {
       const isExpired = (): boolean =>
-        expiry.decideExpiry(cannotStart) === 'expired' && !activation.hasWaitingMessage(isOnTime);
-      await replyToExpiryChecks(options, async () => {
-        if (!(await deleteIf(isExpired)) || !cannotStart) return;
-        expiry.recordStart(false);
-        const message = "deleted an expired entity that can't start, before it handled its earlier messages";
-        logger.warn({ entity: activation.entityId }, message);
-      });
+        expiry.decideExpiry() === 'expired' && !activation.hasWaitingMessage(isOnTime);
+      await replyToExpiryChecks(options, () => deleteIf(isExpired));
       // Route the waiting messages again, whether or not the entity was deleted. If it was not, the next load
       // checks the deadline again.
       return 'unneeded';

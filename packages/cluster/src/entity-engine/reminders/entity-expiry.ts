@@ -11,16 +11,10 @@ import type { ReminderRecord } from './reminder-record.ts';
 import type { ReminderScheduler } from './scheduler.ts';
 
 export interface EntityExpiryContext {
-  readonly options: Pick<DispatcherOptions, 'send' | 'config' | 'runtime'>;
+  readonly options: Pick<DispatcherOptions, 'send' | 'config'>;
   readonly expiries: ExpiryChecker;
   readonly scheduler: ReminderScheduler;
 }
-
-/**
- * How long an entity past its deadline may fail to start before it is deleted without handling its earlier messages.
- * Those may renew it, so a faulty deploy must not delete it at once.
- */
-const failedStartsMaxMs = 3_600_000;
 
 export class EntityExpiry {
   readonly #context: EntityExpiryContext;
@@ -44,20 +38,6 @@ export class EntityExpiry {
     return deadlineMs !== undefined && this.#context.expiries.mayHavePassed(deadlineMs);
   }
 
-  /** Records how an activation has ended. `hasFailed` is true if the entity's own code or state has kept it from starting. */
-  recordStart(hasFailed: boolean): void {
-    const record = this.#record;
-    if (!hasFailed || !this.mayHavePassed) return void (record.failedStarts = undefined);
-    const lastMs = this.#context.options.runtime.monotonicMs();
-    record.failedStarts = { firstMs: record.failedStarts?.firstMs ?? lastMs, lastMs };
-  }
-
-  /** True if the entity has failed to start for so long that its earlier messages and reminders don't delay its expiry. */
-  get cannotStart(): boolean {
-    const { firstMs = 0, lastMs = 0 } = this.#record.failedStarts ?? {};
-    return lastMs - firstMs >= failedStartsMaxMs;
-  }
-
   /** See {@link ExpiryChecker.isPostponed}. */
   get isPostponed(): boolean {
     return this.#context.expiries.isPostponed(this.#record.shard.number, this.#record.id);
@@ -79,13 +59,10 @@ export class EntityExpiry {
    * Decides whether the entity has expired. If earlier reminders must run first, they are sent ahead of other
    * queued reminders, because a message may be waiting for the decision.
    */
-  decideExpiry(skipsReminders = false): ExpiryVerdict {
+  decideExpiry(): ExpiryVerdict {
     const { id, shard, storedSnapshot } = this.#record;
-    const reminders = skipsReminders
-      ? new Map([...storedSnapshot.reminders].filter(([name]) => name === expiryReminder.name))
-      : storedSnapshot.reminders;
     const verdict = this.mayHavePassed
-      ? this.#context.expiries.decideExpiry(shard.number, id, reminders)
+      ? this.#context.expiries.decideExpiry(shard.number, id, storedSnapshot.reminders)
       : 'alive';
     if (verdict === 'reminder-first')
       for (const { token } of remindersDueByDeadline(storedSnapshot.reminders, this.deadlineMs ?? 0))

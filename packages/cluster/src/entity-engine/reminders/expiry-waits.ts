@@ -45,7 +45,7 @@ export const canTellKeepWaiting = (waitedMs: number, mayPrecedeDeletion: boolean
 const undecidedReasons: Partial<Record<ExpiryVerdict, string>> = {
   'clock-skewed': 'the clock of its node is far from the clocks of the other nodes. Synchronize the clocks',
   'reminder-stuck':
-    'an earlier reminder, which may renew it, keeps failing or has no handler. Fix the handler, or forget the reminder',
+    'an earlier reminder, which may renew it, keeps failing or has no handler. See "work list --failed", and retry or discard the reminder',
 };
 
 export function undecidedExpiryError(verdict: ExpiryVerdict): ActorError {

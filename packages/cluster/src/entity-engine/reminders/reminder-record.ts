@@ -77,8 +77,6 @@ const emptySnapshot: ReminderSnapshot = { revision: 0, reminders: new Map(), wak
 export class ReminderRecord implements EntityLocation {
   readonly id: string;
   readonly shard: Shard;
-  /** The first and the latest time, on the monotonic clock, at which the entity has failed to start past its deadline. */
-  failedStarts: { readonly firstMs: number; readonly lastMs: number } | undefined;
   readonly #host: ReminderRecordHost;
   #storedSnapshot = emptySnapshot;
   /** The epoch with which this node loaded the entity's key. Undefined until it has done so. */
