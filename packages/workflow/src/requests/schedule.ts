@@ -36,7 +36,8 @@ export async function schedule(runner: Runner, request: ScheduleRequest): Promis
   serializePayload(runner, 'run', input);
   const given = serializePayload(runner, 'run', input, true);
   const isBehind = isBehindSchedule(journal.history);
-  const heldMs = isBehind ? before.heldMs : undefined;
+  // The previous release ends the state `stuck` without starting the occurrences that wait.
+  const heldMs = hasEnded(journal.history.summary) ? undefined : before.heldMs;
   journal.applyChange({
     is: 'schedule',
     schedule: { ...before, heldMs, input: given, overlap, startedBy, label },
@@ -48,7 +49,7 @@ export async function schedule(runner: Runner, request: ScheduleRequest): Promis
   });
   const step = `${cron}${timezone === undefined ? '' : ` ${timezone}`}`.slice(0, 200);
   runner.setSummary(isBehind ? { ...journal.history.summary, step } : { state: 'scheduled', step });
-  if (isBehind) await startScheduledRuns(runner);
+  if (isBehind || heldMs !== undefined) await startScheduledRuns(runner);
   return handleStatusRequest(runner);
 }
 

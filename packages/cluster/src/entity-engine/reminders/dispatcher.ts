@@ -232,6 +232,7 @@ export class Dispatcher {
   async #deliver(alarm: Alarm, reminder: StoredReminder): Promise<ActorError | undefined> {
     const { id, shard } = alarm;
     const { whyUnknown, send } = this.#options;
+    if (reminder.cron !== undefined && reminder.course.isOver === true) return undefined;
     const why = whyUnknown(reminder.message);
     if (why !== undefined) return new ActorError('ACTOR_UNKNOWN_MESSAGE', why);
     const delivery = new Delivery(occurrenceKeyOf(reminder));
@@ -317,7 +318,7 @@ export class Dispatcher {
       if (error !== undefined) logger.debug(fields, 'a reminder was refused');
       if (course.heldUp === heldUpOccurrencesMax)
         logger.warn(
-          fields,
+          { entity, reminder },
           `a failure held up ${course.heldUp} or more occurrences of a reminder; the rest were merged`,
         );
       return scheduleAfterSuccess(course, recurrence, nowMs, calendar);

@@ -31,6 +31,8 @@ export interface ScheduleState {
   readonly failure?: string | undefined;
   /** True if the occurrence is listed as failed, whatever the number of attempts. */
   readonly isFailed?: boolean | undefined;
+  /** True if the occurrence is over, and an extra attempt only computes the next one, which a node has failed to do. */
+  readonly isOver?: boolean | undefined;
   /** 0 if the handler has failed for this occurrence, or else its position among those that such a one has held up. */
   readonly heldUp?: number | undefined;
   /**
@@ -141,9 +143,6 @@ export function nextSendMs({ dueMs, againMs, end }: ScheduleState): number | und
 export const hasFailed = ({ end, isFailed, failures = 0 }: ScheduleState): boolean =>
   end !== undefined || isFailed === true || failures >= unlistedAttemptsMax;
 
-export const hasUsedAllAttempts = ({ end, failures = 0 }: ScheduleState): boolean =>
-  end === 'failed' || failures >= reminderAttemptsMax;
-
 /**
  * Returns the schedule state after a successful delivery, or undefined if the reminder doesn't recur. Missed
  * occurrences are skipped, unless a failure has held them up. If this node can't parse the cron expression or timezone,
@@ -208,7 +207,16 @@ export function scheduleExtraAttempt(
   nowMs: number,
 ): ScheduleState | undefined {
   const { dueMs, againMs = nowMs, plannedMs = againMs } = course;
-  if (end !== undefined) return { ...course, againMs: Math.max(dueMs, Math.floor(nowMs)), isFailed: true };
+  if (end !== undefined) {
+    // Only `scheduleAfterSuccess` ends a reminder as `failed` without an attempt.
+    const isOver = end === 'failed' && course.failures === undefined;
+    return {
+      ...course,
+      againMs: Math.max(dueMs, Math.floor(nowMs)),
+      isFailed: true,
+      ...(isOver && { isOver }),
+    };
+  }
   return againMs > nowMs && dueMs <= nowMs ? { ...course, againMs: Math.floor(nowMs), plannedMs } : undefined;
 }
 

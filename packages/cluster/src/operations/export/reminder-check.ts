@@ -21,7 +21,7 @@ export interface CheckedReminder {
   readonly name: string;
   /** The stored name of its message. */
   readonly message: string;
-  /** Undefined if the reminder has failed and won't be retried. */
+  /** Undefined if the reminder has failed, and no attempt is planned. */
   readonly dueMs: number | undefined;
   /** Why the protocol doesn't accept the message, if so. */
   readonly error?: unknown;

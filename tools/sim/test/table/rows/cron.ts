@@ -12,23 +12,29 @@ interface Tick {
 }
 
 const periodMs = 5_000;
-const state = () => ({ lastMs: 0, burst: 0, burstMax: 0 });
+const state = () => ({ lastMs: 0, burst: 0, missed: 0, burstMax: 0, surplusMax: 0 });
 const Ticker = protocol('ticker', {
   set: ask<string>(),
   tick: tell<string>(),
-  burstMax: ask<void, number>(),
+  read: ask<void, ReturnType<typeof state>>(),
 });
 const ticker = durable(Ticker, {
   state: (_: Tick[]) => state(),
   on: {
-    set: (ctx, text) => ctx.remind('tick', { cron: '*/5 * * * * *' }, message('tick', text)),
+    set(ctx, text) {
+      ctx.state.lastMs ||= ctx.now();
+      ctx.remind('tick', { cron: '*/5 * * * * *' }, message('tick', text));
+    },
     tick({ args: ticks, state: stored, entityId, now }, text) {
       ticks.push({ user: entityId, text, atMs: now() });
-      stored.burst = now() - stored.lastMs < 1_000 ? stored.burst + 1 : 1;
+      const gapMs = now() - stored.lastMs;
+      stored.burst = gapMs < 1_000 ? stored.burst + 1 : 1;
+      stored.missed += gapMs / periodMs - 1;
+      stored.surplusMax = Math.max(stored.surplusMax, -stored.missed);
       stored.burstMax = Math.max(stored.burstMax, stored.burst);
       stored.lastMs = now();
     },
-    burstMax: (ctx) => ctx.state.burstMax,
+    read: (ctx) => ctx.state,
   },
 });
 
@@ -50,10 +56,11 @@ export const cron: Row = {
               (tick) => tick.user === user && tick.atMs > now() - periodMs - 1_000,
             );
             assertLatest('the latest tick', recent?.text, calls);
-            // Code without the handler fails a tick, and the later ones wait. See the row `failed-reminders`.
-            if (operation === 'rollback') return;
+            const { burstMax, surplusMax } = await tickers.get(user).ask.read();
+            // Code without the handler fails a tick. The later ones wait, and then catch up, each of them once.
+            if (operation === 'rollback') assert(surplusMax <= 1, 'there were more ticks than periods');
             // A late tick can come just before a punctual one.
-            assert((await tickers.get(user).ask.burstMax()) <= 2, 'missed ticks were not merged');
+            else assert(burstMax <= 2, 'missed ticks were not merged');
           },
         };
       },
