@@ -81,6 +81,8 @@ export function queueEntity(
       deleteCleared,
       async wake(ctx, firings) {
         const { current } = ctx.state;
+        // The reminder starts afresh, so that it doesn't catch up after a failure.
+        ctx.forget('retry');
         ctx.args.checks.watch(ctx, holdersOf(ctx));
         if (current?.startError !== undefined) start(ctx, current.job);
         await advance(ctx, firings);

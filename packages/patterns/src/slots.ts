@@ -146,6 +146,8 @@ export function slotsEntity(
       poll: (ctx) => ctx.args.poll(ctx, ctx.state.holders),
       async check(ctx, firings = 0) {
         ctx.args.watch(ctx, ctx.state.holders);
+        // The reminder starts afresh, so that it doesn't catch up after a failure.
+        ctx.forget('check');
         remindToCheck(ctx, firings);
         // A deploy may have raised the limits.
         await grantFreeSlots(ctx, Wait, limits);

@@ -1,9 +1,9 @@
 // Tests that due work stays listed until it succeeds or is discarded, with the requests that the `work` command sends.
 
-import { type ClusterManager, defineApp, type PendingWork } from '@actor/cluster';
+import { type ClusterManager, defineApp, type EntityTypeHooks, type PendingWork } from '@actor/cluster';
 import { ask, durable, message, protocol, tell } from '@actor/core';
 import { testCluster } from '@actor/testkit';
-import { workflow, workflows } from '@actor/workflow';
+import { FinalError, workflow, workflows } from '@actor/workflow';
 import { expect, test } from 'vitest';
 import { oneAtATime } from '../src/index.ts';
 
@@ -11,10 +11,13 @@ const [minuteMs, hourMs, dayMs] = [60_000, 3_600_000, 86_400_000];
 const Plan = protocol('plan', { renew: tell() });
 
 function setUp() {
-  const bugs = { handler: false, start: false, input: false };
+  const bugs = { handler: false, start: false, input: false, rejections: 0 };
   const [renewed, sent, scheduled]: [(number | undefined)[], string[], (number | undefined)[]] = [[], [], []];
-  const validate = (value: unknown) =>
-    bugs.input && value === 'bad' ? { issues: [{ message: 'no good' }] } : { value: value as string };
+  function validate(value: unknown) {
+    if (!bugs.input || value !== 'bad') return { value: value as string };
+    bugs.rejections += 1;
+    return { issues: [{ message: 'no good' }] };
+  }
   const schema = { '~standard': { version: 1, vendor: 'test', validate } } as const;
   const Send = protocol('send', { run: ask<string, void>(schema) });
   const Ordered = oneAtATime('ordered', { workflow: Send, by: () => 'endpoint' });
@@ -90,7 +93,7 @@ test('a monthly reminder that fails for three months is listed, and each month i
 
 test('a reminder that fails each minute for a week catches up on 100 occurrences by itself, and merges the rest', async () => {
   const { bugs, renewed, options } = setUp();
-  await testCluster(options, async (t) => {
+  await testCluster({ ...options, expectedErrors: [/a bug in the prices/] }, async (t) => {
     bugs.handler = true;
     await t.app.plans.remind('ann', 'tick', { cron: '* * * * *' }, message('renew'));
     await skipSteps(t, 14, dayMs / 2);
@@ -197,5 +200,111 @@ test('a stuck schedule starts a run for each occurrence that it has missed, exce
     expect(sent).toEqual(['good', 'good', 'good']);
     expect(scheduled).toEqual([1, 2, 3].map((days) => dueMs + days * dayMs));
     expect((await sends.get('digest').status()).state).toBe('scheduled');
+  });
+});
+
+test.each(['fails', 'is cancelled'])('discarding a run that %s gives up its stuck undo', async (how) => {
+  let undos = 0;
+  const undo = (): never => {
+    undos += 1;
+    throw new FinalError('no refund');
+  };
+  const order = workflow(protocol('order', { run: ask<void, void>() }), async (run) => {
+    await run.step('charge', () => {}, { undo });
+    if (how === 'fails') throw new FinalError('no stock');
+    await run.sleep('wait', dayMs);
+  });
+  const host = defineApp((cluster) => ({ cluster, orders: workflows(cluster, order) }));
+  await testCluster({ ...setUp().options, host }, async (t) => {
+    const { cluster, orders } = t.app;
+    await orders.get('o').start();
+    await t.sleep(1_000);
+    if (how === 'is cancelled') await orders.get('o').cancel();
+    await t.sleep(1_000);
+    expect(await listFailed(cluster)).toMatchObject([{ id: 'o', failure: { error: 'no refund' } }]);
+    await cluster.askConsole('call', { kind: 'order', id: 'o', message: 'workflow-discard' });
+    await t.sleep(minuteMs);
+    expect([(await orders.get('o').status()).state, undos, await listFailed(cluster)]).toEqual([
+      'cancelled',
+      1,
+      [],
+    ]);
+  });
+});
+
+/** Hosts the type without any of its messages, as the code of a rollback may. */
+const hostWithoutMessages = (type: string, hooks: EntityTypeHooks) =>
+  defineApp((cluster) => {
+    cluster.entities(durable(protocol(type, { other: tell() }), { on: { other() {} } }), { hooks });
+    return { cluster };
+  });
+
+test("the reminder that wakes a run can't be discarded, because the run would sleep for ever", async () => {
+  const { host, options } = setUp();
+  await testCluster(options, async (first) => {
+    await first.app.sends.get('s').start('slow');
+    await first.sleep(1_000);
+    const second = await first.deploy(hostWithoutMessages('send', { library: 'type', isWorkflow: true }));
+    await second.sleep(2 * minuteMs);
+    const { cluster } = second.app;
+    const { items } = await cluster.askConsole('findWork', { isFailed: true, type: 'send' });
+    const occurrence = (items as PendingWork[])[0]?.failure?.key ?? '';
+    const request = { kind: 'send', id: 's', name: 'wake', occurrence, discards: true };
+    await expect(cluster.askConsole('resolveReminder', request)).rejects.toThrow("can't be discarded");
+    const third = await second.deploy(host);
+    await third.sleep(minuteMs);
+    expect(await third.app.sends.count({ where: { state: 'done' } })).toBe(1);
+  });
+});
+
+test("a queue's own reminder doesn't catch up after it has failed", async () => {
+  const { bugs, host, options } = setUp();
+  await testCluster(options, async (first) => {
+    for (const text of ['slow', 'bad']) await first.app.ordered.add(text);
+    bugs.input = true;
+    await first.sleep(3 * minuteMs);
+    const second = await first.deploy(hostWithoutMessages('ordered', { library: 'type' }));
+    await skipSteps(second, 3, hourMs);
+    bugs.rejections = 0;
+    await (await second.deploy(host)).sleep(30_000);
+    expect(bugs.rejections).toBeGreaterThan(0);
+    expect(bugs.rejections).toBeLessThan(10);
+  });
+});
+
+test('the list hides an error that an inspect option covers', async () => {
+  const Desk = protocol('desk', { pass: ask<string>() });
+  const protocolOf = (type: string) => protocol(type, { renew: tell() });
+  const host = defineApp((cluster) => {
+    const hostPlans = (type: string, inspect: false | (() => object)) =>
+      cluster.entities(
+        durable(protocolOf(type), {
+          on: {
+            renew() {
+              throw new Error('the card 4242 has expired');
+            },
+          },
+        }),
+        { inspect },
+      );
+    const desk = durable(Desk, {
+      on: { pass: (ctx, type) => ctx.outbox(protocolOf(type), 'bob').tell.renew() },
+    });
+    const plans = [hostPlans('redacted', () => ({})), hostPlans('hidden', false)];
+    return { cluster, plans, desks: cluster.entities(desk) };
+  });
+  await testCluster({ ...setUp().options, host }, async (t) => {
+    const { cluster, plans, desks } = t.app;
+    for (const one of plans) await one.remind('ann', 'renew', { afterMs: 0 }, message('renew'));
+    for (const type of ['redacted', 'hidden']) await desks.get('d').ask.pass(type);
+    await skipSteps(t, 12, hourMs);
+    const found = await listFailed(cluster);
+    expect(found.map(({ kind, type, id }) => `${kind} ${type}/${id}`).toSorted()).toEqual([
+      'dead-letter hidden/bob',
+      'dead-letter redacted/bob',
+      'reminder hidden/undefined',
+      'reminder redacted/ann',
+    ]);
+    expect(JSON.stringify(found)).not.toContain('card');
   });
 });

@@ -1,7 +1,7 @@
 // The reminders of the entities of one type. This class connects the reminder stores, the scheduler and the
 // dispatcher. It serves both the calls of active entities and the calls on an entity handle.
 
-import type { Headers, Reminder } from '@actor/core';
+import { ActorError, type Headers, type Reminder } from '@actor/core';
 import { yieldIfDue } from '@actor/core/internal';
 import type { FailedReminderRequest, ReminderPage, ReminderRequest } from '@actor/core/internal';
 import { requireText } from '@actor/core/plugin';
@@ -140,6 +140,10 @@ export class Reminders implements EntityRemindersContext {
   ): Promise<boolean> {
     const reminder = (await (await this.stores.open(shard)).read(id)).get(name);
     if (reminder === undefined || occurrenceKeyOf(reminder) !== occurrence) return false;
+    if (discards && reminder.cron === undefined && this.options.config.hooks?.isWorkflow === true) {
+      const why = `The run "${id}" needs its reminder "${name}" to continue, so that can't be discarded. Fix the cause, and retry it.`;
+      throw new ActorError('ACTOR_CONFIG_INVALID', why);
+    }
     const course = discards
       ? this.factory.createChangeForHandledReminder(id, name, reminder).course
       : (scheduleExtraAttempt(reminder.course, this.options.runtime.wallMs()) ?? reminder.course);
