@@ -1,5 +1,6 @@
 // Tracks the holds of one call of a workflow function, and attaches them to the steps that are requested inside them.
-// Only a step can get a slot. So if a hold begins with a call or a wait, an empty step is put before that.
+// Only a step can get a slot. So if a hold begins with a call or a wait, an empty step is put before that. The same
+// happens after the wait for a lock, during which the hold has left its slot to others, such as the lock's holder.
 
 import type { AsyncContext } from '@actor/core/plugin';
 import type { StepIdentity } from '../history/step-id.ts';
@@ -27,6 +28,8 @@ export class HoldScopes {
   readonly #replay: Replay;
   readonly #keyOf: (step: StepIdentity) => string;
   readonly #countByName = new Map<string, number>();
+  /** The holds in which a step has ended since their last wait for a lock. */
+  readonly #withSlot = new WeakSet<Hold>();
   readonly #emptyStepByHold = new WeakMap<Hold, Step | undefined>();
 
   constructor(context: AsyncContext<HoldScope>, replay: Replay, keyOf: (step: StepIdentity) => string) {
@@ -68,7 +71,8 @@ export class HoldScopes {
     const { work, undo } = request;
     const isRead = request.read !== undefined;
     const getsSlot = work !== undefined && !isRead;
-    const after = getsSlot || isRead || innermost.hasEntered ? undefined : this.#emptyStepOf(innermost);
+    const after =
+      getsSlot || isRead || this.#withSlot.has(innermost) ? undefined : this.#emptyStepOf(innermost);
     return this.#replay.requestStep(
       {
         ...request,
@@ -86,7 +90,12 @@ export class HoldScopes {
       },
       promise,
       (entry, at) => {
-        if (getsSlot) for (const hold of holds) hold.hasEntered = true;
+        for (const hold of holds)
+          if (getsSlot) {
+            hold.hasEntered = true;
+            this.#withSlot.add(hold);
+          } else if (request.isSignal === true && this.#withSlot.delete(hold))
+            this.#emptyStepByHold.delete(hold);
         settle(entry, at);
       },
     );

@@ -1,5 +1,5 @@
 // Decides when a run needs the slot of a pool. The first step of a hold gets the slot together with its other permits. The
-// run keeps the slot until the hold ends, except while the hold only waits for a limit or a retry.
+// run keeps the slot until the hold ends, except while the hold only waits for a limit, a lock or the retry of a step.
 
 import type { Wait } from '../history/history.ts';
 import type { Hold, SlotsByHold } from './hold.ts';
@@ -17,6 +17,9 @@ const isInBackoff = (waits: Waits, id: string, nowMs: number): boolean => (waits
 const isBlocked = (waits: Waits, id: string, nowMs: number): boolean =>
   waits[id]?.turn !== undefined || isInBackoff(waits, id, nowMs);
 
+const isWorking = (active: Task | undefined): boolean =>
+  active !== undefined && active.waitsInMemory !== true;
+
 /** Leaves out the tasks that must wait for another task to get the slot of their hold. */
 export function withOneRequestPerHold(
   tasks: readonly Task[],
@@ -26,20 +29,26 @@ export function withOneRequestPerHold(
   if (tasks.every(({ work }) => work.holds === undefined)) return tasks;
   const missingOf = ({ work }: Task): string[] =>
     (work.holds ?? []).flatMap(({ id }) => (held.has(id) ? [] : id));
-  const requested = new Set([...active].flatMap(missingOf));
+  const [requested, awaited] = [new Set<string>(), new Set<string>()];
+  const isQueuedAtLimit = ({ id, work }: Task): boolean =>
+    work.limit !== undefined && waits[id]?.limit === work.limit.name;
+  const request = (task: Task): void => {
+    for (const id of missingOf(task)) {
+      requested.add(id);
+      // Its limit may be paused, so the other tasks of its hold don't wait for it.
+      if (!isQueuedAtLimit(task)) awaited.add(id);
+    }
+  };
+  for (const task of active) request(task);
   return tasks.filter((task) => {
     const missing = missingOf(task);
     if (missing.length === 0 || isInBackoff(waits, task.id, nowMs)) return true;
-    if (missing.some((id) => requested.has(id)) || held.size + requested.size >= slotsPerRunMax) return false;
-    for (const id of missing) requested.add(id);
+    const isFull = held.size + requested.size >= slotsPerRunMax && missing.some((id) => !requested.has(id));
+    if (isFull || (!isQueuedAtLimit(task) && missing.some((id) => awaited.has(id)))) return false;
+    request(task);
     return true;
   });
 }
-
-/** Returns true if the task needs a slot of this limit or pool. */
-export const needsSlotOf = ({ work }: Task, limit: string | undefined): boolean =>
-  limit !== undefined &&
-  (limit === work.limit?.name || work.holds?.some((hold) => hold.limit === limit) === true);
 
 /** Returns the holds of the active tasks, and the open holds, except those in which every pending step is blocked. */
 export function findHoldsInUse(
@@ -49,12 +58,13 @@ export function findHoldsInUse(
   waits: Waits,
   nowMs: number,
 ): readonly Hold[] {
-  const blocked = new Set<Hold>();
-  const inUse = new Set([...active.values()].flatMap(({ work }) => work.holds ?? []));
-  const busy = new Set<Hold>();
-  for (const { id, request } of pending) {
-    const isWaiting = request.work !== undefined && !active.has(id) && isBlocked(waits, id, nowMs);
-    for (const hold of request.holds ?? []) (isWaiting ? blocked : busy).add(hold);
+  const inUse = new Set([...active.values()].filter(isWorking).flatMap(({ work }) => work.holds ?? []));
+  const [blocked, busy] = [new Set<Hold>(), new Set<Hold>()];
+  for (const { id, kind, request, promise } of pending) {
+    if ((kind === 'sleep' || kind === 'until') && promise.hasNoWaiters) continue;
+    const isQueued = request.work !== undefined && !isWorking(active.get(id)) && isBlocked(waits, id, nowMs);
+    for (const hold of request.holds ?? [])
+      (isQueued || request.isSignal === true ? blocked : busy).add(hold);
   }
   for (const hold of open) if (busy.has(hold) || !blocked.has(hold)) inUse.add(hold);
   return [...inUse];
@@ -68,5 +78,5 @@ export function findHoldsOfUndo(
   nowMs: number,
 ): readonly Hold[] | undefined {
   if (task?.kind !== 'undo') return undefined;
-  return !isActive && isBlocked(waits, task.id, nowMs) ? [] : (task.work.holds ?? []);
+  return !(isActive && isWorking(task)) && isBlocked(waits, task.id, nowMs) ? [] : (task.work.holds ?? []);
 }

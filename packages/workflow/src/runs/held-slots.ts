@@ -15,6 +15,7 @@ export class HeldSlots {
   readonly #journal: Journal;
   readonly #nodeSlots: NodeSlots;
   readonly #runId: string;
+  readonly #onAdded: () => void;
   readonly #holdsByBody = new Map<StepBody, readonly Hold[]>();
   /** The slots that only this node knows, by the id of their hold. */
   readonly #tickets = new Map<string, SlotTicket>();
@@ -23,7 +24,8 @@ export class HeldSlots {
   /** The tickets of the slots in the history, until those are stored. */
   readonly #unstored = new Map<HeldSlot, SlotTicket>();
 
-  constructor(journal: Journal, nodeSlots: NodeSlots, runId: string) {
+  constructor(journal: Journal, nodeSlots: NodeSlots, runId: string, onAdded: () => void) {
+    this.#onAdded = onAdded;
     this.#runId = runId;
     this.#journal = journal;
     this.#nodeSlots = nodeSlots;
@@ -41,9 +43,11 @@ export class HeldSlots {
     return this.#tickets.has(holdId) || this.#recorded.some(({ id }) => id === holdId);
   }
 
-  /** Takes over a slot from the step that has got it. */
+  /** Takes over a slot from the step that has got it, unless another step of the hold was faster. */
   add(holdId: string, ticket: SlotTicket): void {
+    if (this.has(holdId)) return ticket.release();
     this.#tickets.set(holdId, ticket);
+    this.#onAdded();
   }
 
   addBody(holds: readonly Hold[], body: StepBody): void {

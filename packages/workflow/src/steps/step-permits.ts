@@ -2,7 +2,7 @@
 // slot of its limit. A step that lacks one for more than a moment gives the others back, and waits for that one.
 //
 // It waits in the store, in the queue of a limit or pool. Two kinds of step wait in memory instead: one that has reached
-// the head of a queue and would lose that position, and one whose run's index row is taken by the slots that it holds.
+// the head of a queue and would lose that position, and one for which its run's index row has no room (queued-tasks.ts).
 
 import type { Runtime } from '@actor/core';
 import { pause } from '@actor/core/plugin';
@@ -65,13 +65,13 @@ export class StepPermits {
   #permit: Permit | undefined;
   #isWithdrawn = false;
 
-  constructor(owner: StepOwner, { id, work }: Task) {
+  constructor(owner: StepOwner, { id, work, waitsInMemory }: Task) {
     const { slots, runtime } = owner.host.node;
-    const { waits, holds } = owner.journal.history;
+    const { waits } = owner.journal.history;
     this.#owner = owner;
     this.#work = work;
     this.#runtime = runtime;
-    this.#mayQueue = (holds?.length ?? 0) === 0;
+    this.#mayQueue = waitsInMemory !== true;
     if (work.limit === undefined && work.holds === undefined) return;
     const { limit: queuedAt, turn } = waits[id] ?? {};
     const order = turn === undefined ? slots.createOrder(work.priority) : orderOfTurn(turn);
@@ -85,6 +85,16 @@ export class StepPermits {
       missingHoldsOf(owner, work).map((hold) => [hold.id, createTicket(termsOfPool(hold))]),
     );
     if (this.#mayQueue) this.#offered = this.#tickets.find(({ limit }) => limit === queuedAt);
+  }
+
+  /** True if the run has got or lost a slot that the step needs, or if one of the step's holds has ended. */
+  get isOutdated(): boolean {
+    const { holds = [], calls } = this.#work;
+    return holds.some(
+      ({ id, state }) =>
+        this.#owner.heldSlots?.has(id) === this.#poolTickets?.has(id) ||
+        (state !== 'open' && calls === undefined),
+    );
   }
 
   get #tickets(): readonly SlotTicket[] {
