@@ -12,6 +12,8 @@ const exempt = new Set([
   ...['NodeInfo', 'AddressRecord', 'SrvRecord', 'LogWrite', 'ConfigChange', 'DirectoryLock', 'PluginContext'],
   ...['Discovery', 'Membership', 'LogStorage', 'StandardSchema', 'Tenant'],
   ...['ActorError', 'ErrorData', 'ErrorHead'],
+  // An undefined bound or prefix would widen a query, so these filters reject it.
+  ...['FieldRange', 'FindQuery'],
   // These are derived from other types that already accept undefined.
   ...['MigrationsTo', 'EtcdSettings', 'SpawnArguments', 'SingletonOptions'],
 ]);

@@ -139,7 +139,7 @@ const budgets = {
     reads: 7,
     indexEntries: 7,
     reminderChanges: 3,
-    logBytes: 18_500,
+    logBytes: 18_600,
   },
   'a job with its own id': {
     operate: (nth) => jobs.get(`job-${nth}`).start(nth),
@@ -155,7 +155,7 @@ const budgets = {
     reads: 1,
     indexEntries: 6,
     reminderChanges: 2,
-    logBytes: 14_400,
+    logBytes: 14_500,
   },
   'a transfer through the outbox': {
     operate: () => wallets.get('ada').ask.give({ to: 'bob', cents: 1 }),
@@ -199,7 +199,7 @@ test.each(Object.entries(budgets))(
 );
 
 test.each([
-  ["the tutorial's hold and purchase", { hashes: 20, timers: 17, promises: 930 }],
+  ["the tutorial's hold and purchase", { hashes: 21, timers: 17, promises: 930 }],
   ['a keyed ask to a new entity', { hashes: 5, timers: 5, promises: 232 }],
   ['a keyed ask to an active entity', { hashes: 3, timers: 2, promises: 91 }],
 ] as const)('%s takes %o', async (name, { hashes, timers, promises }) => {

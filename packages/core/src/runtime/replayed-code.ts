@@ -8,8 +8,8 @@ interface ReplayedCode {
   onUnstableValue: ((name: string) => void) | undefined;
 }
 
-/** The context is only created when some code is guarded. */
-export const replayedCode: { context?: AsyncContext<ReplayedCode | undefined> } = {};
+/** The context is only created when some code is guarded. `isWatched` is true while the process's globals are wrapped. */
+export const replayedCode: { context?: AsyncContext<ReplayedCode | undefined>; isWatched?: boolean } = {};
 
 /**
  * Calls `body`, which may use the clock and randomness even if replayed code is calling it.

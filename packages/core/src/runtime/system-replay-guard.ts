@@ -11,7 +11,6 @@ type Callable = (...args: unknown[]) => unknown;
 
 const wrapperByOriginal = new WeakMap<object, Callable>();
 const wrappers = new WeakSet<object>();
-let isWatching = false;
 
 /**
  * Calls `body`. While `watchUnstableValues` is in effect, `onUnstableValue` is called before each use of the clock or of
@@ -27,8 +26,8 @@ export function runAsReplayedCode<R>(onUnstableValue: (name: string) => void, bo
  * @experimental
  */
 export function watchUnstableValues(): void {
-  if (isWatching) return;
-  isWatching = true;
+  if (replayedCode.isWatched) return;
+  replayedCode.isWatched = true;
   const restorers = [
     wrap(Date, 'now', 'Date.now()'),
     wrap(globalThis, 'Date', 'new Date()'),
@@ -41,7 +40,7 @@ export function watchUnstableValues(): void {
   // This is slow, so the named imports of `node:crypto` keep their wrappers.
   if (!wrappers.has(randomUUID)) syncBuiltinESMExports();
   const restoreAll = (): void => {
-    isWatching = false;
+    replayedCode.isWatched = false;
     for (const restore of restorers) restore();
   };
   void Promise.resolve().then(() => process.nextTick(restoreAll));
@@ -62,7 +61,8 @@ function wrap(owner: object, key: string, name: string): () => void {
 }
 
 function createWrapper(original: Callable, name: string): Callable {
-  const report = (): void => (isWatching ? replayedCode.context?.get()?.onUnstableValue?.(name) : undefined);
+  const report = (): void =>
+    replayedCode.isWatched ? replayedCode.context?.get()?.onUnstableValue?.(name) : undefined;
   const wrapper: Callable = new Proxy(original, {
     apply: (_, self, args) => (report(), Reflect.apply(original, self, args)),
     construct(_, args, target) {

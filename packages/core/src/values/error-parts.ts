@@ -32,7 +32,8 @@ export function convertError(original: Error, walk: ValueWalk, depth: number): E
   const convert = (part: unknown): unknown => walk.convertOrOmit(part, depth);
   const { errors, name } = error as AggregateError;
   // The cause of the library's own error may be any object that a handler has thrown.
-  const isData = Object(error.cause) === error.cause && !isError(error.cause) && !isRebuilt(error);
+  const isOwnCause = isRebuilt(error) || hasFieldsForCaller in error;
+  const isData = Object(error.cause) === error.cause && !isError(error.cause) && !isOwnCause;
   const { cause } = isData ? reduceError(error) : error;
   const hasMembers = (error instanceof AggregateError || name === 'AggregateError') && Array.isArray(errors);
   const data = convert(errorFields(error)) as ErrorData | undefined;

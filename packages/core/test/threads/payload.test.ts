@@ -48,7 +48,10 @@ describe('payloads between threads', () => {
   });
 
   test('an error arrives with its stack trace, and with a cause that has refs and bytes', () => {
-    const error = new ActorError('ACTOR_REMOTE', 'failed', { cause: new Map([[ref, Buffer.of(1)]]) });
+    // Only an error that is marked as a FinalError is keeps a cause that is not an error.
+    const error = Object.assign(new Error('failed', { cause: new Map([[ref, Buffer.of(1)]]) }), {
+      [Symbol.for('@actor/error-fields')]: true,
+    });
     const [copy] = sendAcross([error]) as [Error];
     expect(copy.stack).toBe(error.stack);
     expect([...(copy.cause as Map<unknown, unknown>)]).toStrictEqual([[ref, Buffer.of(1)]]);

@@ -8,7 +8,7 @@
  */
 const reportedOptions: readonly string[] =
   `abandon accept-loss after all allow-inconsistent allow-steps-after-failure
-  deadline-ms drain-ms dry-run error except-types id interval-ms json label limit message messages reason receiver-type replace
+  deadline-ms drain-ms dry-run error except-types id interval-ms json kind label limit message messages reason receiver-type replace
   replace-registry-host reuse since state step token token-description type url user verify`.split(/\s+/);
 const devOptions = ['port', 'inspect', 'inspect-brk', 'inspect-wait', 'env-file', 'import', 'watch-path'];
 
