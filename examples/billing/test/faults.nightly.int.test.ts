@@ -3,6 +3,7 @@
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
+import { cp, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
@@ -43,8 +44,30 @@ async function startDatabase() {
   };
 }
 
+/** The edits of the second version: a field in each webhook, and a step before each charge. */
+const edits = [
+  ['tenant.js', '...event, sequence,', '...event, sequence, apiVersion: 2,'],
+  ['collect.js', 'const card =', "if (run.since(2)) await run.step('audit', () => {});\n const card ="],
+  ['collect.js', /^}\);/m, '}, { version: 2 });'],
+] as const;
+
+/** Returns the folder of the second version, from which the example's dependencies resolve. */
+async function buildSecondVersion(): Promise<string> {
+  const folder = await mkdtemp(path('../dist/version-2-'));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  for (const name of await readdir(path('../dist')))
+    if (name.endsWith('.js')) await cp(path(`../dist/${name}`), `${folder}/${name}`);
+  for (const [name, from, to] of edits) {
+    const code = await readFile(`${folder}/${name}`, 'utf8');
+    expect(code).toMatch(from);
+    await writeFile(`${folder}/${name}`, code.replace(from, to));
+  }
+  return folder;
+}
+
 async function startCluster(beforeReply: () => Promise<void>) {
   const database = await startDatabase();
+  const folders = [path('../dist'), await buildSecondVersion()];
   const ports = await freePorts(9);
   const urls = [0, 1, 2].map((at) => `http://127.0.0.1:${ports[at]}`);
   const mocks = await startMocks(urls, beforeReply);
@@ -65,7 +88,7 @@ async function startCluster(beforeReply: () => Promise<void>) {
       ADMIN_PORT: `${ports[3 + at]}`,
       NODE_PORT: `${ports[6 + at]}`,
     };
-    nodes[at] = spawn(process.execPath, [path('../dist/main.js')], {
+    nodes[at] = spawn(process.execPath, [`${folders[version - 1]}/main.js`], {
       env,
       stdio: ['ignore', 'ignore', 'inherit'],
     });
@@ -104,6 +127,8 @@ test.skipIf(finder.stdout.includes('"why"'))(
       async deploy() {
         for (const at of [0, 1, 2]) await restart(at, 'SIGTERM', 2);
       },
+      // The runs of this round begin on the second version.
+      later: () => restart(1, 'SIGKILL', 2),
     };
     const invoices: string[] = [];
     // Each customer causes three webhooks.
@@ -140,6 +165,9 @@ test.skipIf(finder.stdout.includes('"why"'))(
       { status: 'paid', count: invoices.length },
     ]);
     for (const tenant of tenants) expect(sequencesAt(tenant)).toEqual(countTo(webhooksPerTenant()));
+
+    expect(mocks.webhooks[0]).not.toHaveProperty('apiVersion');
+    expect(mocks.webhooks.at(-1)).toHaveProperty('apiVersion', 2);
 
     await send('PUT', '/tenants/a/endpoints/second', mocks.endpoint('second'));
     await send('POST', '/tenants/a/endpoints/second/replays', { after: 0 });
