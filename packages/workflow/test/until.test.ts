@@ -112,7 +112,7 @@ test('a finished run lists the messages that it never consumed, which is no caus
   const warnings: unknown[] = [];
   const logger: Logger = {
     ...silentLogger,
-    warn: (_: unknown, text: unknown) => warnings.push(text),
+    warn: (...args: unknown[]) => warnings.push(args.at(-1)),
     child: () => logger,
   };
   world.logger = logger;
