@@ -10,7 +10,7 @@ import { fairQueue } from '../src/index.ts';
 import type { Faults } from './faults.ts';
 import { failSometimes, fewShards, retryStuckRuns } from './work-log.ts';
 
-const shapes = ['step', 'step', 'sleep', 'sleep', 'two holds', 'two steps', 'timeout'] as const;
+const shapes = ['step', 'step', 'sleep', 'sleep', 'two holds', 'two steps', 'prepared', 'timeout'] as const;
 type Input = { tenant: string; endpoint: string; shape: (typeof shapes)[number] };
 /** One attempt of a step. It has no length if its process has crashed. */
 type Attempt = Input & { hold: string; step: string; fromMs: number; toMs: number };
@@ -35,6 +35,7 @@ export function fairQueueModel(random: RandomStream) {
       failSometimes(random);
     };
     const options = { retry: { max: 2 }, limit: limitOf(input.endpoint) };
+    if (input.shape === 'prepared') await run.step('prepare', attempt('prepare'));
     if (input.shape === 'step') return run.step('enter', attempt('enter'), options);
     if (input.shape === 'two steps')
       return void (await Promise.all([

@@ -235,3 +235,12 @@ test('a workflow that the queue does not list gets an error instead of a slot', 
       (sim, { start }) => start(sim, 'a1'),
     ),
   ).rejects.toThrow(/must include "job", which calls hold/));
+
+test("a step can't name its limit like that of a fair queue", () =>
+  expect(
+    scenario(
+      {},
+      (run, { work }) => run.step('post', work(), { limit: { name: 'fairQueue/', atOnce: 1 } }),
+      (sim, { start }) => start(sim, 'a1'),
+    ),
+  ).rejects.toThrow(/which fair queues use/));

@@ -32,6 +32,9 @@ export const retryOptions: OptionTable<RetryOptions, 'max' | 'when' | 'delayMs'>
 export const retriesMaxOf = ({ max, withinMs = Infinity }: RetryOptions = {}): number =>
   max ?? (withinMs === Infinity ? 5 : Infinity);
 
+/** The limit of a pool has this prefix. The prefix alone is the `limit` in the index row of a run that holds slots. */
+export const poolPrefix = 'fairQueue/';
+
 export const limitOptions: OptionTable<Limit, 'atOnce' | 'perSecond'> = new OptionTable(
   {
     name: {
@@ -64,15 +67,24 @@ export const limitOptions: OptionTable<Limit, 'atOnce' | 'perSecond'> = new Opti
 export const stepOptions: OptionTable<
   StepOptions<unknown>,
   'retry' | 'redactError' | 'undo' | 'limit'
-> = new OptionTable({
-  retry: { rule: retryOptions.rule },
-  timeoutMs: { rule: rules.patience, default: 600_000 },
-  heartbeatTimeoutMs: { rule: rules.patience, default: Infinity },
-  redactError: { rule: rules.callable },
-  undo: { rule: rules.callable },
-  limit: { rule: limitOptions.rule },
-  priority: { rule: rules.whole(-priorityMax, priorityMax), default: 0 },
-});
+> = new OptionTable(
+  {
+    retry: { rule: retryOptions.rule },
+    timeoutMs: { rule: rules.patience, default: 600_000 },
+    heartbeatTimeoutMs: { rule: rules.patience, default: Infinity },
+    redactError: { rule: rules.callable },
+    undo: { rule: rules.callable },
+    limit: { rule: limitOptions.rule },
+    priority: { rule: rules.whole(-priorityMax, priorityMax), default: 0 },
+  },
+  {
+    together: ({ limit }) => ({
+      limit:
+        limit?.name.startsWith(poolPrefix) === true &&
+        `can't have a name that starts with "${poolPrefix}", which fair queues use`,
+    }),
+  },
+);
 
 export const callOptions: OptionTable<CallOptions<unknown>, 'name' | 'retry' | 'undo'> = new OptionTable({
   name: { rule: rules.that((value) => typeof value === 'string', 'a string') },

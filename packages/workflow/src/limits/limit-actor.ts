@@ -21,12 +21,13 @@ import {
 import { pause } from '@actor/core/plugin';
 import { WorkflowDirectory } from '../handle/directory.ts';
 import { findActorOnNode, isMissingActorError } from '../handle/peer-actor.ts';
+import { poolPrefix } from '../history/step-options.ts';
 import { fetchBacklogs } from './backlogs.ts';
 import { SlotHolder, decodeHeldSlots } from './holder.ts';
 import { SlotAllocator, type SlotRequest } from './slot-allocator.ts';
 import { OrderRetries } from './order-retries.ts';
 import { PauseSwitch } from './pause-switch.ts';
-import { poolPrefix, surveyPool } from './pool-slots.ts';
+import { surveyPool } from './pool-slots.ts';
 import { queuePageSize, type QueuedRun } from './queue.ts';
 import type { QueueRead } from './tenant-queues.ts';
 

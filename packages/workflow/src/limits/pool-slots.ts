@@ -6,10 +6,8 @@ import { ActorError, type AskOptions } from '@actor/core';
 import { WorkflowDirectory } from '../handle/directory.ts';
 import { findActorOnNode, isMissingActorError } from '../handle/peer-actor.ts';
 import type { HeldSlot } from '../history/records.ts';
+import { poolPrefix } from '../history/step-options.ts';
 import { OtherHolders, type PoolReport, SlotHolder, type SlotOfRun } from './holder.ts';
-
-/** The limit of a pool has this prefix. The prefix alone is the `limit` in the index row of a run that holds slots. */
-export const poolPrefix = 'fairQueue/';
 
 /** Returns the `turn` in the index row of a run that holds these slots. */
 export function encodeStoredSlots(slots: readonly HeldSlot[]): string {

@@ -11,9 +11,10 @@
 
 import type { IndexOptions } from '@actor/cluster';
 import { hasEnded } from '../history/history.ts';
+import { poolPrefix } from '../history/step-options.ts';
 import { readHistory, type StoredHistory } from '../history/stored-history.ts';
 import { truncate } from '../history/values.ts';
-import { encodeStoredSlots, poolPrefix } from '../limits/pool-slots.ts';
+import { encodeStoredSlots } from '../limits/pool-slots.ts';
 import type { RunFields } from '../contract/status.ts';
 
 export const runIndex: IndexOptions<StoredHistory, RunFields> = {
