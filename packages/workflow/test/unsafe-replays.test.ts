@@ -1,7 +1,7 @@
 // Tests that a run becomes stuck where a replay could swap results or compute another value.
 
 import { randomUUID } from 'node:crypto';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { workflow } from '../src/index.ts';
 import { jobOf, type JobRun, Wallet, WalletWorld } from './wallet-world.ts';
 import { Job, World } from './world.ts';
@@ -131,6 +131,14 @@ describe('the clock and randomness', () => {
     const one = (await world.node('a', code, { args: useAll } as never)).get('1');
     expect(await world.settle(one.run(''))).toEqual([1, true]);
     expect([Date, Date.now, Math.random, new Date().constructor]).toEqual(before);
+  });
+
+  test('work in the console, as that of a test runner needs', async () => {
+    const [world, log] = [new World(), vi.spyOn(console, 'log').mockImplementation(useAll)];
+    const code = jobOf(() => console.log('started'));
+    await expect(world.settle((await world.node('a', code)).get('1').run(''))).resolves.toBeUndefined();
+    expect(log).toHaveBeenCalledExactlyOnceWith('started');
+    log.mockRestore();
   });
 
   test('are not checked in production', async () => {

@@ -4,7 +4,7 @@
 
 import nodeCrypto, { randomUUID } from 'node:crypto';
 import { syncBuiltinESMExports } from 'node:module';
-import { replayedCode } from './replayed-code.ts';
+import { outsideReplayedCode, replayedCode } from './replayed-code.ts';
 import { SystemContext } from './system-context.ts';
 
 type Callable = (...args: unknown[]) => unknown;
@@ -36,6 +36,8 @@ export function watchUnstableValues(): void {
     wrap(Math, 'random', 'Math.random()'),
     ...['randomUUID', 'getRandomValues'].map((key) => wrap(nodeCrypto.webcrypto, key, `crypto.${key}()`)),
     ...['randomUUID', 'randomBytes', 'randomInt'].map((key) => wrap(nodeCrypto, key, `${key}()`)),
+    // The console of a test runner reads the clock for each line.
+    ...['log', 'info', 'warn', 'error', 'debug', 'trace', 'dir', 'table'].map((key) => wrap(console, key)),
   ];
   // This is slow, so the named imports of `node:crypto` keep their wrappers.
   if (!wrappers.has(randomUUID)) syncBuiltinESMExports();
@@ -46,8 +48,11 @@ export function watchUnstableValues(): void {
   void Promise.resolve().then(() => process.nextTick(restoreAll));
 }
 
-/** Replaces a function, and returns a function that puts it back unless other code has replaced it meanwhile. */
-function wrap(owner: object, key: string, name: string): () => void {
+/**
+ * Replaces a function, and returns a function that puts it back unless other code has replaced it meanwhile.
+ * @param name - The name to report. A function without one may use the clock and randomness.
+ */
+function wrap(owner: object, key: string, name?: string): () => void {
   const [original, isOwn] = [Reflect.get(owner, key) as Callable, Object.hasOwn(owner, key)];
   const wrapper = wrappers.has(original)
     ? original
@@ -60,11 +65,13 @@ function wrap(owner: object, key: string, name: string): () => void {
   };
 }
 
-function createWrapper(original: Callable, name: string): Callable {
+function createWrapper(original: Callable, name: string | undefined): Callable {
   const report = (): void =>
-    replayedCode.isWatched ? replayedCode.context?.get()?.onUnstableValue?.(name) : undefined;
+    replayedCode.isWatched && name !== undefined
+      ? replayedCode.context?.get()?.onUnstableValue?.(name)
+      : undefined;
   const wrapper: Callable = new Proxy(original, {
-    apply: (_, self, args) => (report(), Reflect.apply(original, self, args)),
+    apply: (_, self, args) => (report(), outsideReplayedCode(() => Reflect.apply(original, self, args))),
     construct(_, args, target) {
       if (args.length === 0) report();
       return Reflect.construct(original, args, target === wrapper ? original : target) as object;
