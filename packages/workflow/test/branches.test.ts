@@ -36,6 +36,20 @@ describe.each(['return', 'again'])('before a %s takes effect', (how) => {
     expect(await world.log('shop')).toEqual([-1]);
   });
 
+  test('a branch continues after a sleep, although the timeout of an earlier race has not ended', async () => {
+    const world = new WalletWorld();
+    const code = endingAfter(async (run) => {
+      await Promise.race([pay(run, 'bob'), (async () => await run.sleep('timeout', day))()]);
+      const branch = async () => (await run.sleep('cool off', 3_000), pay(run, 'shop'));
+      await Promise.all([pay(run, 'ann', 500), branch()]).catch(() => {});
+    });
+    await world.settle((await world.boot(code)).get('1').start(how));
+    await world.pass(1_000);
+    world.kill('a');
+    await world.settle((await world.boot(code)).get('1').result());
+    expect(await world.log('shop')).toEqual([-1]);
+  });
+
   test('a branch that has lost a race finishes its calls', async () => {
     const world = new WalletWorld();
     const code = endingAfter((run) =>
@@ -74,6 +88,16 @@ test.each<[string, Branch]>([
   [
     'a sleep in a function that has lost a race',
     (run) => Promise.race([pay(run, 'ann'), (async () => await run.sleep('timeout', day))()]),
+  ],
+  [
+    'a polling loop that has lost a race',
+    async (run) => {
+      const poll = async () => {
+        for (;;) await run.step('poll', () => {}).then(() => run.sleep('pause', 30));
+      };
+      await Promise.race([poll(), run.sleep('work', 100)]);
+      await run.sleep('rest', 100);
+    },
   ],
   ['a child that nothing awaits', async (run) => void run.child('part', Job, 'child').catch(() => {})],
   ['a listener for a message', async (run) => void run.until('note').then(String)],
@@ -131,6 +155,20 @@ describe('a message for a wait in a function that has lost a race', () => {
     });
     const after = (await world.deploy(corrected)).get('1');
     expect(await world.settle(after.retry().then(() => after.result()))).toBe('yes');
+  });
+
+  test('makes the run stuck if the function begins that wait after it has lost', async () => {
+    const world = new WalletWorld();
+    const code = waiting(async (run) => (await run.sleep('delay', 500), approval(run)));
+    const one = (await world.node('a', code)).get('1');
+    await world.settle(one.start(''));
+    await world.pass(1_000);
+    await world.settle(one.tell.note('yes'));
+    await world.pass(1_000);
+    expect(await world.settle(one.status())).toMatchObject({
+      state: 'stuck',
+      error: { code: 'WORKFLOW_UNSAFE' },
+    });
   });
 
   test.each<[string, (run: JobRun, lost: Promise<string>) => Promise<string>]>([

@@ -1,8 +1,8 @@
 // Tracks the lost branches of a workflow function. A lost branch is a promise that `run` did not return, such as that of
 // an async function, which has lost a race, is still pending, and has not been awaited since.
 //
-// JavaScript doesn't show what such a promise waits for. So any wait that was open when it lost may be its own, and would
-// swallow a message.
+// JavaScript doesn't show what such a promise waits for. So any step that was pending when it lost may be its own, and so
+// may the steps that follow from those. If only one was pending, it is the branch's own.
 
 import { upgradeHint } from '@actor/core/plugin';
 import { WorkflowError } from '../contract/workflow-error.ts';
@@ -10,7 +10,7 @@ import type { StepIdentity } from '../history/step-id.ts';
 import type { Race, RaceObserver } from './race-entrants.ts';
 import { RunPromise } from './run-promise.ts';
 
-type Step = StepIdentity & { readonly promise: RunPromise };
+type Step = StepIdentity & { readonly promise: RunPromise; readonly followers?: Step[] | undefined };
 
 interface LostBranch {
   readonly waits: readonly Step[];
@@ -61,6 +61,8 @@ export class LostBranches implements RaceObserver {
   readonly #pendingSteps: ReadonlyMap<string, Step>;
   readonly #onChange: () => void;
   #branches: Map<object, LostBranch> | undefined;
+  /** The steps that may belong to a lost branch, with the promise of that branch if it is known. */
+  #suspects: Map<Step, object | undefined> | undefined;
 
   constructor(pendingSteps: ReadonlyMap<string, Step>, changed: () => void) {
     this.#pendingSteps = pendingSteps;
@@ -76,17 +78,35 @@ export class LostBranches implements RaceObserver {
     race.hasBranch = true;
     const site = new Error('The race is here.');
     let isSettled = false;
-    const release = (): void => void (this.#branches?.delete(entrant) === true && this.#onChange());
+    const release = (): void => {
+      if (this.#branches?.delete(entrant) !== true) return;
+      if (this.isEmpty) this.#suspects = undefined;
+      this.#onChange();
+    };
     const onSettled = (): void => ((isSettled = true), release());
     entrant.then(onSettled, onSettled);
     return () => {
       if (isSettled) return;
-      const waits = [...this.#pendingSteps.values()].filter(
-        ({ kind, promise }) => kind === 'until' && promise.mayBeInBranch,
-      );
+      const steps = [...this.#pendingSteps.values()].flatMap((step) => [step, ...(step.followers ?? [])]);
+      const awaited = steps.filter(({ promise }) => promise.mayBeInBranch);
+      const suspects = (this.#suspects ??= new Map());
+      for (const step of steps) if (!suspects.has(step)) suspects.set(step, undefined);
+      if (awaited.length === 1) suspects.set(awaited[0], entrant);
+      const waits = awaited.filter(({ kind }) => kind === 'until');
       (this.#branches ??= new Map()).set(entrant, { waits, site });
       void watchAwaits(entrant, release);
     };
+  }
+
+  /** @param cause - The step on whose outcome the function has made the request. It is unknown after an `await` outside `run`. */
+  noteRequest(step: Step, cause: Step | undefined): void {
+    if (cause === undefined) this.#suspects?.set(step, undefined);
+    else if (this.#suspects?.has(cause) === true) this.#suspects.set(step, this.#suspects.get(cause));
+  }
+
+  /** Returns true unless the step is known to be outside all lost branches. */
+  suspects(step: Step): boolean {
+    return this.#suspects?.has(step) === true;
   }
 
   /** Returns true if the wait may belong to a lost branch. It must then take no message. */
@@ -96,11 +116,14 @@ export class LostBranches implements RaceObserver {
 
   /** Returns the error of a run that has a message for such a wait. */
   explain(wait: Step): WorkflowError {
-    const why = `A message has arrived for the wait "${wait.name}", which may be inside an async function that has lost a race. Pass run.until() itself to Promise.race, or give it a deadline, and retry the run: ${upgradeHint('branches')}.`;
+    const why = `A message has arrived for the wait "${wait.name}", which may be inside an async function that has lost a race. Pass the waits and sleeps of run to Promise.race directly, or give run.until() a deadline instead, and retry the run: ${upgradeHint('branches')}.`;
     return new WorkflowError('WORKFLOW_UNSAFE', why, { cause: this.#findOwner(wait)?.site });
   }
 
   #findOwner(wait: Step): LostBranch | undefined {
-    return this.#branches && [...this.#branches.values()].find(({ waits }) => waits.includes(wait));
+    if (this.#branches === undefined || !this.suspects(wait)) return undefined;
+    const owner = this.#suspects?.get(wait);
+    const known = owner && this.#branches.get(owner);
+    return known ?? [...this.#branches.values()].find(({ waits }) => waits.includes(wait));
   }
 }

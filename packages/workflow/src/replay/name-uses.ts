@@ -19,6 +19,11 @@ export class NameUses {
     this.#cause = undefined;
   }
 
+  /** True while the function is reacting to an outcome. */
+  get isReaction(): boolean {
+    return this.#cause === 'history';
+  }
+
   countOf(name: string): number {
     return this.#uses.get(name)?.count ?? 0;
   }
@@ -28,6 +33,6 @@ export class NameUses {
     if (this.#cause === undefined) [this.#stretch, this.#cause] = [this.#stretch + 1, 'other'];
     const uses = this.#uses.get(name) ?? { count: 0, stretch: this.#stretch };
     this.#uses.set(name, uses);
-    return { nth: (uses.count += 1), isStable: this.#cause === 'history' || uses.stretch === this.#stretch };
+    return { nth: (uses.count += 1), isStable: this.isReaction || uses.stretch === this.#stretch };
   }
 }
