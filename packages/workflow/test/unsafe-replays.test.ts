@@ -91,6 +91,25 @@ test.each(['has its reply', 'is in flight'])('a changed loop is stuck at a call 
   expect(await world.log()).toEqual([-1, -2]);
 });
 
+test('a call matches its record although an error in its payload has changed', async () => {
+  const world = new WalletWorld();
+  const reporting = (message: string) =>
+    jobOf(async (run) => {
+      const payload = new Error(message) as never;
+      await run
+        .entities(Wallet)
+        .get('ann')
+        .ask.pay(payload)
+        .catch(() => {});
+      return (await run.until('note')).payload;
+    });
+  await world.settle((await world.boot(reporting('old'))).get('1').start(''));
+  await world.pass(1_000);
+  world.kill('a');
+  const one = (await world.boot(reporting('new'))).get('1');
+  expect(await world.settle(one.tell.note('yes').then(() => one.result()))).toBe('yes');
+});
+
 describe('the clock and randomness', () => {
   const sources = Object.entries<() => unknown>({
     'Date.now()': () => Date.now(),

@@ -49,6 +49,8 @@ export function describeChangedCall(
   if (call === undefined) return undefined;
   const { payloadHash, receiverHash } = hashCall(call);
   if (differs(sent.receiverHash, receiverHash)) return `sent the call "${name}" to another entity or ask`;
+  // The previous release has hashed the fields of an error too, and the wording of an error changes with its library.
+  if (call.payload?.includes('{"$error":') === true) return undefined;
   return differs(sent.payloadHash, payloadHash) ? `sent the call "${name}" with another payload` : undefined;
 }
 
