@@ -1,6 +1,6 @@
 // Tests the branches that are unfinished when the workflow function returns or calls `run.again`.
 
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { jobOf, type JobRun, Wallet, WalletWorld } from './wallet-world.ts';
 import { day, Job, never } from './world.ts';
 
@@ -48,6 +48,25 @@ describe.each(['return', 'again'])('before a %s takes effect', (how) => {
     world.kill('a');
     await world.settle((await world.boot(code)).get('1').result());
     expect(await world.log('shop')).toEqual([-1]);
+  });
+
+  test('the node reports the branches that wait for a message or for something outside run', async () => {
+    const [world, info, warn] = [new WalletWorld(), vi.fn(), vi.fn()];
+    world.logger = { ...world.logger, info, warn, child: () => world.logger };
+    const code = endingAfter(async (run) => {
+      const branches = [run.until('note'), world.sleep(2_000)].map((first) =>
+        first.then(() => pay(run, 'shop')),
+      );
+      await Promise.all([pay(run, 'ann', 500), ...branches]).catch(() => {});
+    });
+    await world.settle((await world.boot(code)).get('1').run(how));
+    await world.pass(3_000);
+    const fieldsOf = (log: typeof info) => log.mock.calls.map(([fields]) => fields as unknown);
+    expect(fieldsOf(info)).toContainEqual(
+      expect.objectContaining({ waits: [expect.stringContaining('note')] }),
+    );
+    const err = expect.objectContaining({ code: 'WORKFLOW_ENDED', message: expect.stringContaining('shop') });
+    expect(fieldsOf(warn)).toContainEqual(expect.objectContaining({ err }));
   });
 
   test('a branch that has lost a race finishes its calls', async () => {
