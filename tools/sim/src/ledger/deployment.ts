@@ -427,11 +427,11 @@ export class Deployment {
 
   /** Returns a logger that notices when a run reports messages that it never consumed. */
   #logger(bindings: Record<string, unknown>): Logger {
-    const warn = (_: object | string, message = ''): void => {
+    const log = (_: object | string, message = ''): void => {
       if (!/never consumed|unread/.test(message)) return;
       const run = this.#ledger.runWithId(bindings['actor']);
       if (run !== undefined) run.hasLoggedMessages = true;
     };
-    return { ...silentLogger, warn, child: (more) => this.#logger({ ...bindings, ...more }) };
+    return { ...silentLogger, info: log, warn: log, child: (more) => this.#logger({ ...bindings, ...more }) };
   }
 }
