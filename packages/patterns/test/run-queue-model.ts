@@ -137,7 +137,7 @@ export function runQueueModel(kind: 'fifo' | 'debounce', random: RandomStream) {
     // The model can't tell which inputs of entities the cancellation of a debounced run discards.
     const entities = key === 'b' ? ['entity-1', 'entity-2'] : [];
     const names = ['ada', 'bob', ...(kind === 'fifo' ? ['entity', 'run'] : entities)];
-    await Promise.all(
+    const sending = Promise.all(
       names.map(async (name) => {
         for (let count = 0; count < (kind === 'fifo' ? 4 : 8); count++) {
           await send(sim, key, name);
@@ -147,12 +147,17 @@ export function runQueueModel(kind: 'fifo' | 'debounce', random: RandomStream) {
         }
       }),
     );
-    await sim.drainOutbox({ timeoutMs: 600_000 });
-    await sim.until(async () => {
-      await sim.call((app) => retryStuckRuns(app.runs));
-      const { waiting, runId } = await statusOf(sim, key);
-      return waiting === 0 && runId === undefined;
-    }, 5_000);
+    let isDelivered = false;
+    await Promise.all([
+      sending.then(() => sim.drainOutbox({ timeoutMs: 600_000 })).then(() => (isDelivered = true)),
+      // A full queue takes no input while its run is stuck, so the retries can't wait for the senders.
+      sim.until(async () => {
+        await sim.call((app) => retryStuckRuns(app.runs));
+        if (!isDelivered) return false;
+        const { waiting, runId } = await statusOf(sim, key);
+        return waiting === 0 && runId === undefined;
+      }, 20_000),
+    ]);
     check(key);
   }
 
