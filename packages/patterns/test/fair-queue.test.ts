@@ -244,3 +244,27 @@ test("a step can't name its limit like that of a fair queue", () =>
       (sim, { start }) => start(sim, 'a1'),
     ),
   ).rejects.toThrow(/which fair queues use/));
+
+test('a step that has waited for both its limit and a slot leaves the slot to others until its limit is free', () => {
+  const durations: Record<string, number> = { x1: 2_000, x2: 20_000, b1: 5_000 };
+  return scenario(
+    { atOnce: 1 },
+    (run, { tenant, hold, work }) => {
+      const limit = 'ax'.includes(tenant) ? { name: 'endpoint', atOnce: 1 } : undefined;
+      const post = () => run.step('post', work(durations[run.id]), { limit });
+      return tenant === 'x' ? post() : hold(post);
+    },
+    async (sim, { log, start }) => {
+      await start(sim, 'x1 a1');
+      await sim.sleep(500);
+      await start(sim, 'b1');
+      await sim.sleep(2_500);
+      await start(sim, 'x2');
+      await sim.sleep(4_000);
+      await start(sim, 'c1');
+      await sim.sleep(1_000);
+      expect(log).toEqual(['x1', 'b1', 'x2', 'c1']);
+      await sim.app.runs.get('a1').result({ timeoutMs: 20_000 });
+    },
+  );
+});

@@ -168,12 +168,15 @@ export class StepPermits {
   }
 
   /**
-   * Asks for the step's last slot, and gives the others back while that limit is unreachable. A parked step retains them,
-   * because it is next at this limit, and might otherwise never have them all at once.
+   * Asks for the step's last slot, and gives the others back while that limit doesn't reply.
+   *
+   * A parked step has already lost a slot for lack of another permit, and might never have them all at once. So it retains
+   * one: the slot of its own limit if it needs a pool, which other tenants share, and otherwise the node's permit.
    */
   async #confirm(ticket: SlotTicket): Promise<boolean> {
-    if (ticket.isParked) return ticket.acquire();
+    const { isParked } = ticket;
     const others = this.#tickets.filter((one) => one !== ticket);
+    if (isParked && (ticket !== this.#limitTicket || others.length === 0)) return ticket.acquire();
     let isReleased = false;
     const timer = this.#runtime.after(limitReplyWaitMs, () => {
       isReleased = true;
@@ -182,7 +185,9 @@ export class StepPermits {
     });
     const isGranted = await ticket.acquire();
     timer.cancel();
-    return isGranted && (!isReleased || (others.length === 0 && this.#acquireNodePermit() === undefined));
+    if (!isGranted || !isReleased) return isGranted;
+    if (isParked) await this.#acquireTogether([...others, nodePermit], undefined);
+    return isParked || (others.length === 0 && this.#acquireNodePermit() === undefined);
   }
 
   /** Requests the node's permit unless it is already held or requested. Returns undefined if it was free. */
