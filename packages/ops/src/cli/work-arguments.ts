@@ -13,7 +13,7 @@ import { usageError } from './shell.ts';
 
 export interface WorkCommand extends BulkChoices {
   readonly action: 'list' | 'erase' | 'retry' | 'discard';
-  /** What the nodes search for. */
+  /** The filter that the nodes apply. */
   readonly search: {
     readonly subject: string | undefined;
     readonly isFailed: boolean;

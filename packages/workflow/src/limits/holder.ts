@@ -11,7 +11,7 @@ export interface SlotOfRun {
   readonly workflow?: string | undefined;
 }
 
-/** What one node knows about a pool. */
+/** One node's report about a pool. */
 export interface PoolReport {
   /** The workflows that the node runs. */
   readonly hosted: readonly string[];

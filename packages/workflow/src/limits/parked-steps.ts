@@ -5,6 +5,7 @@
 // its tenant's next slot. Sending it back to the queue instead could starve it: each time it was offered a slot, it might
 // lack the other permit again. A step that asks to wait in memory is ready from the start.
 
+import { adjustCount } from './counts.ts';
 import { tenantOfTurn } from './turn.ts';
 
 export interface ParkedStep {
@@ -95,12 +96,4 @@ export class ParkedSteps {
     adjustCount(own.countByWorkflow, step.workflow, -1);
     if (own.all.size === 0) this.#stepsByTenant.delete(tenantOfTurn(turn));
   }
-}
-
-/** Changes the count of a key, and removes the key at zero. */
-export function adjustCount(counts: Map<string, number>, key: string | undefined, change: number): void {
-  if (key === undefined) return;
-  const count = (counts.get(key) ?? 0) + change;
-  if (count === 0) counts.delete(key);
-  else counts.set(key, count);
 }

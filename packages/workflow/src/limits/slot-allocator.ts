@@ -10,7 +10,8 @@
 import type { Limit } from '../contract/run.ts';
 import { WaitList } from './wait-list.ts';
 import { RateLimiter } from './rate-limiter.ts';
-import { adjustCount, ParkedSteps } from './parked-steps.ts';
+import { adjustCount } from './counts.ts';
+import { ParkedSteps } from './parked-steps.ts';
 import type { QueuedRun } from './queue.ts';
 import { type QueueRead, TenantQueues } from './tenant-queues.ts';
 import { tenantOfTurn } from './turn.ts';

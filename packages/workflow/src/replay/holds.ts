@@ -35,7 +35,7 @@ export function withOneRequestPerHold(
   const request = (task: Task): void => {
     for (const id of missingOf(task)) {
       requested.add(id);
-      // Its limit may be paused, so the other tasks of its hold don't wait for it.
+      // A queued task's limit may be paused, so the hold's other tasks don't wait for that task.
       if (!isQueuedAtLimit(task)) awaited.add(id);
     }
   };

@@ -14,7 +14,7 @@ type Step = StepIdentity & { readonly promise: RunPromise; readonly followers?: 
 
 interface LostBranch {
   readonly waits: readonly Step[];
-  /** Its stack shows the line of the race. */
+  /** An error whose stack shows the line of the race. */
   readonly site: Error;
 }
 

@@ -55,7 +55,7 @@ function runRace(builtIn: (values: Iterable<unknown>) => unknown, values: Iterab
     return new Promise((resolve, reject) => executor(deciding((race.resolve = resolve)), deciding(reject)));
   }
   RacePromise.resolve = (value: unknown): unknown => Promise.resolve(value);
-  // It subscribes to each value before it requests the next.
+  // The native function subscribes to each value before it requests the next.
   function* announceEach(): Iterable<unknown> {
     for (const value of values) {
       if (value instanceof Promise) racesByEntrant.set(value, race);

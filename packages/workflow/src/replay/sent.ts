@@ -9,7 +9,7 @@ import { hashInputs, hashSerialized } from '../history/starts.ts';
 import { stepIdOf } from '../history/step-id.ts';
 import type { Serialized } from '../history/values.ts';
 
-/** What a request of the workflow function sends. */
+/** The receiver and the payload of a request of the workflow function. */
 interface Request {
   readonly name: string;
   readonly call?: Call | undefined;

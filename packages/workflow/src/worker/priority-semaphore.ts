@@ -1,6 +1,8 @@
 // A semaphore for one node whose waiters are admitted by priority. Within a priority, the next permit goes to the holder
 // that has the fewest, so that one holder's many requests don't delay the others. Equal holders take turns.
 
+import { adjustCount } from '../limits/counts.ts';
+
 /** A permit of the semaphore, or a position in its queue. */
 export interface Permit {
   /**
@@ -78,10 +80,8 @@ export class PrioritySemaphore {
   }
 
   #countHeld(holder: string, change: number): void {
-    const count = (this.#heldCountByHolder.get(holder) ?? 0) + change;
     this.#heldCount += change;
-    if (count === 0) this.#heldCountByHolder.delete(holder);
-    else this.#heldCountByHolder.set(holder, count);
+    adjustCount(this.#heldCountByHolder, holder, change);
   }
 
   #admitNext(): void {
