@@ -2,7 +2,7 @@
 // tool for an attempt that is repeated, and a replay gives it the same parts as the first execution.
 
 import { allowUnstableValues } from '@actor/core/plugin';
-import type { Run, RunStepContext, StepOptions } from '@actor/workflow';
+import { isInOrder, type OrderCheck, type Run, type RunStepContext, type StepOptions } from '@actor/workflow';
 import { APICallError, gateway, type LanguageModel, type UIMessageChunk, wrapLanguageModel } from 'ai';
 import { redacted, type RedactionOptions, redactingStep, SafeError } from './redaction.ts';
 
@@ -62,8 +62,9 @@ export function observedModel(
       const abortSignal = AbortSignal.any([step.signal, request.signal]);
       return body({ ...params, abortSignal }, step).finally(() => request.abort());
     };
+    const stepOptions = { ...options, ...timeouts, retry, [isInOrder]: continuesLoop(params) };
     // The workflow function gets the redacted error too, because the SDK prints it by default.
-    return redactingStep(run, name, attempt, { ...options, ...timeouts, retry }, redacted);
+    return redactingStep(run, name, attempt, stepOptions, redacted);
   };
   return wrapLanguageModel({
     model: resolveModel(given),
@@ -89,6 +90,26 @@ export function observedModel(
       }),
     },
   });
+}
+
+/**
+ * A call whose prompt has a tool call of the latest response is the next of that loop, whatever the SDK's callbacks have
+ * awaited. Some providers repeat an id, so the prompt must have it as often as all the responses do.
+ */
+function continuesLoop({ prompt }: CallOptions): OrderCheck {
+  return (readResults) => {
+    const responses = (readResults() ?? []).map(toolCallIdsOf);
+    const [received, sent] = [responses.flat(), prompt.flatMap(toolCallIdsOf)];
+    const count = (ids: string[], id: string): number => ids.filter((one) => one === id).length;
+    return responses.at(-1)?.some((id) => count(sent, id) >= count(received, id)) === true;
+  };
+}
+
+/** Accepts a message, a generated response, or the parts of a streamed one. */
+function toolCallIdsOf(value: unknown): string[] {
+  const parts: unknown = Array.isArray(value) ? value : Reflect.get(Object(value) as object, 'content');
+  if (!Array.isArray(parts)) return [];
+  return (parts as ModelPart[]).flatMap((part) => (part.type === 'tool-call' ? part.toolCallId : []));
 }
 
 export const resolveModel = (given: LanguageModel): Exclude<LanguageModel, string> =>

@@ -3,7 +3,14 @@
 import { Buffer } from 'node:buffer';
 import type { AskSpec, Logger, Protocol, ViewSpec } from '@actor/core';
 import { messageOf } from '@actor/core/plugin';
-import { FinalError, type InputOf, type ResultOf, type Run, type RunStepContext } from '@actor/workflow';
+import {
+  FinalError,
+  type InputOf,
+  isInOrder,
+  type ResultOf,
+  type Run,
+  type RunStepContext,
+} from '@actor/workflow';
 import {
   type LanguageModel,
   type TextStreamPart,
@@ -66,6 +73,9 @@ export const sliceBytes = 60_000;
 export const failureText = 'The answer failed. Try again.';
 export type SliceMessages = { slice: ViewSpec<number, Uint8Array, object, false> };
 
+/** The options of the `show` steps. One loop requests them all, in the order of its chunks. */
+const inOrder: object = { [isInOrder]: () => true };
+
 interface TurnParts {
   readonly Chat: Protocol<SliceMessages>;
   readonly writer: AnswerWriter;
@@ -111,7 +121,7 @@ export async function runTurn(
   };
   const toolErrors = new ToolErrorFilter(log);
   const flushes: Promise<void>[] = [];
-  const flush = () => flushes.push(step('show', () => {}).then(() => writer.endReplayable(), fail));
+  const flush = () => flushes.push(step('show', () => {}, inOrder).then(() => writer.endReplayable(), fail));
 
   // An answer that continues after an approval keeps its message, and has no id of its own.
   if (messageId !== undefined) writer.add({ type: 'start', messageId });

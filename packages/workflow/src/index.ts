@@ -27,6 +27,7 @@ export {
 } from './handle/run-protocol.ts';
 export { UrgentCallers } from './handle/urgent-callers.ts';
 export { sendSignal, untilSignal, workflowNameOf } from './replay/signals.ts';
+export { isInOrder, type OrderCheck } from './replay/step-order.ts';
 export type * from './contract/status.ts';
 export { workflow, type Workflow, type WorkflowOptions } from './contract/workflow.ts';
 export { WorkflowError, type WorkflowErrorCode } from './contract/workflow-error.ts';
