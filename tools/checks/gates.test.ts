@@ -20,7 +20,8 @@ const exempt = [
   'node/member-versions.ts',
 ].map((path) => `packages/cluster/src/${path}`);
 
-const gatePattern = /\b(?:isActive|hasVersion)\((?<stored>[^)]+)\)|\blinkVersion\([^)]*\)(?:\s*>=\s*(?<link>\w+))?/g;
+const gatePattern =
+  /\b(?:isActive|hasVersion)\((?<stored>[^)]+)\)|\blinkVersion\([^)]*\)(?:\s*>=\s*(?<link>\w+))?/g;
 
 /** Returns the gates whose version is not a literal number above `previous`, up to `current`. */
 function invalidGates(source: string, previous: number, current: number): readonly string[] {

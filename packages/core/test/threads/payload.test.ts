@@ -1,4 +1,4 @@
-import { actor, ActorError, type ActorRef, move, pool, protocol, tell } from '@actor/core';
+import { actor, type ActorRef, move, pool, protocol, tell } from '@actor/core';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { PayloadPacker, unpack } from '../../src/threads/payload.ts';
