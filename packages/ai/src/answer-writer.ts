@@ -45,7 +45,7 @@ export class AnswerWriter {
     this.#run = run;
     this.#runtime = runtime;
     this.#append = ({ entities }, item) =>
-      entities(Feed).get(run.id).ask.append(JSON.stringify(item), { timeoutMs: 60_000 });
+      entities(Feed).get(run.id).ask.append(JSON.stringify(item), { repeats: 'accepted' });
   }
 
   get #position(): number {

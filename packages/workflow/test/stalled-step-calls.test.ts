@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest';
 import type { RunStepContext } from '../src/index.ts';
 import { OwnerWorld } from './owner-world.ts';
-import { createWallet, jobOf, Wallet, WalletWorld } from './wallet-world.ts';
+import { createWallet, jobOf, repeats, Wallet, WalletWorld } from './wallet-world.ts';
 import { never } from './world.ts';
 
 const ann = ({ entities }: RunStepContext) => entities(Wallet).get('ann').ask;
@@ -13,11 +13,11 @@ test.each(['run', 'batch'])('a %s moves only after the call in flight is answere
   let executions = 0;
   const job = jobOf((run) =>
     run.step('write', async (step) => {
-      if ((executions += 1) > 1) return ann(step).pay(3);
-      await ann(step).pay(1);
+      if ((executions += 1) > 1) return ann(step).pay(3, { repeats });
+      await ann(step).pay(1, { repeats });
       await world.sleep(1_000);
       world.stall('a', 'b', 1_500);
-      return ann(step).pay(2);
+      return ann(step).pay(2, { repeats });
     }),
   );
   const options = { stopTimeoutMs: 1_200, deployGapMs: 0, shards: 1 };
@@ -36,10 +36,10 @@ test.each([true, false])('the end notice waits for the call in flight (undo: %s)
   const world = new OwnerWorld();
   const events: string[] = [];
   const write = async (step: RunStepContext): Promise<void> => {
-    await ann(step).pay(1);
+    await ann(step).pay(1, { repeats });
     world.stall('a', 'b', 2_600);
     await ann(step)
-      .pay(2)
+      .pay(2, { repeats })
       .finally(() => events.push('rejected'));
   };
   const jobs = await world.boot(
@@ -60,10 +60,10 @@ test.each([
   let sentMs = 0;
   const write = async (step: RunStepContext): Promise<number> => {
     if (step.attempt > 1) return Math.round((world.nowMs - sentMs) / 1_000);
-    await ann(step).pay(1);
+    await ann(step).pay(1, { repeats });
     world.stall('a', 'b', 2_000);
     sentMs = world.nowMs;
-    return ann(step).pay(2, { timeoutMs }).then(never);
+    return ann(step).pay(2, { repeats, timeoutMs }).then(never);
   };
   await world.start('b', () => world.hostWallet('b'));
   const job = jobOf((run) => run.step('write', write, { timeoutMs: 200, retry: { minMs: 1 } }));

@@ -106,7 +106,7 @@ test.each(cases)('an abandoned execution sends nothing more ($mode, seed $seed)'
               for (let position = 0; position < 20; position += 1) {
                 if (isAbandoned(own)) lateCalls += 1;
                 else own.allowed = position + 1;
-                await append([number, position]);
+                await append([number, position], { repeats: 'accepted' });
                 own.acknowledged += 1;
                 await pause(runtime, runtime.random() * 1_000);
               }

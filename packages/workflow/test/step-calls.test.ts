@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { RunStepContext, StepOptions } from '../src/index.ts';
-import { jobOf, Wallet, WalletWorld } from './wallet-world.ts';
+import { jobOf, repeats, Wallet, WalletWorld } from './wallet-world.ts';
 
 const ann = ({ entities }: RunStepContext) => entities(Wallet).get('ann').ask;
 const codeOf = (call: Promise<unknown>): Promise<unknown> => call.catch(({ code }: { code: string }) => code);
@@ -12,17 +12,35 @@ test('each execution of a step makes its calls again, unless they have a key', a
   const jobs = await world.boot(
     oneStep(async (step) => {
       await ann(step).pay(1, { key: step.key });
-      await ann(step).pay(2);
+      await ann(step).pay(2, { repeats });
       if (step.attempt === 1) throw new Error('again');
-      return [await ann(step).log(), await codeOf(ann(step).pay(1_000))];
+      return [await ann(step).log(undefined, { repeats }), await codeOf(ann(step).pay(1_000, { repeats }))];
     }),
   );
   expect(await world.settle(jobs.get('1').run(''))).toEqual([[-1, -2, -2], 'ACTOR_REFUSED']);
 });
 
+test('a call that has no key and may not repeat is refused before it is sent', async () => {
+  const world = new WalletWorld();
+  const jobs = await world.boot(
+    oneStep((step) =>
+      Promise.all([
+        // @ts-expect-error -- the options are required
+        codeOf((async () => ann(step).pay(1))()),
+        // @ts-expect-error -- a key can't be undefined
+        codeOf((async () => ann(step).pay(1, { key: undefined }))()),
+        // @ts-expect-error -- a call with a key never repeats
+        codeOf((async () => ann(step).pay(1, { key: step.key, repeats }))()),
+      ]),
+    ),
+  );
+  expect(await world.settle(jobs.get('1').run(''))).toEqual(Array(3).fill('ACTOR_CONFIG_INVALID'));
+  expect(await world.log()).toEqual([]);
+});
+
 test('a step in a batch can call entities', async () => {
   const world = new WalletWorld();
-  const jobs = await world.boot(oneStep((step) => ann(step).pay(1)));
+  const jobs = await world.boot(oneStep((step) => ann(step).pay(1, { repeats })));
   await world.settle(jobs.startAll(['', '']));
   await world.pass(1_000);
   expect(await world.log()).toEqual([-1, -1]);
@@ -38,11 +56,11 @@ test.each(
   const calls: Promise<unknown>[] = [];
   const body = (step: RunStepContext): Promise<void> => {
     const wallet = ann(step);
-    void wallet.pay(1);
+    void wallet.pay(1, { repeats });
     calls.push(
-      codeOf(wallet.pay(2)),
-      codeOf(world.sleep(afterMs + 2_000).then(() => wallet.pay(3))),
-      codeOf(world.sleep(afterMs + 2_000).then(() => ann(step).pay(4))),
+      codeOf(wallet.pay(2, { repeats })),
+      codeOf(world.sleep(afterMs + 2_000).then(() => wallet.pay(3, { repeats }))),
+      codeOf(world.sleep(afterMs + 2_000).then(() => ann(step).pay(4, { repeats }))),
     );
     if (code !== 'WORKFLOW_ENDED') return world.sleep(60_000);
     return world.sleep(afterMs).then(() => Promise.reject(new Error('failed')));
@@ -66,7 +84,7 @@ test('a step that wakes after its lease has expired sends nothing, even before i
       const woken = world.sleepAt('a', 1);
       world.pause('a', 30_000);
       await woken;
-      calls.push(Promise.resolve(step.signal.aborted), codeOf(ann(step).pay(1)));
+      calls.push(Promise.resolve(step.signal.aborted), codeOf(ann(step).pay(1, { repeats })));
       await Promise.all(calls);
     }),
   );

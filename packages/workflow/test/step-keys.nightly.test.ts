@@ -170,7 +170,7 @@ describe('on a busy entity, a late retry', () => {
     const code = thenMail((step) =>
       asks(step)
         .collect(100, { key: step.key })
-        .catch(() => step.entities(Wallet).get('bob').ask.credit(100)),
+        .catch(() => step.entities(Wallet).get('bob').ask.credit(100, { repeats: 'accepted' })),
     );
     expect(await retryLate(code)).toMatchObject({ state: 'done', cents: 100 });
   });
@@ -231,27 +231,57 @@ describe('on a busy entity, a late retry', () => {
   });
 });
 
-describe('a quiet entity remembers the key', () => {
-  const meanwhile = (cluster: Cluster) => cluster.crash().then(() => cluster.sleep(120_000));
-  const expectedErrors = [/no longer stores the reply/];
-  const rejected = { error: { code: 'ACTOR_REPLY_EXPIRED' }, cents: 100 };
+describe.each([
+  ['quiet', async () => {}, /no longer stores the reply/, 'ACTOR_REPLY_EXPIRED'],
+  ['busy', keepBusy, /its key may have expired/, 'ACTOR_KEY_EXPIRED'],
+])('on a %s entity, a late retry rejects a call without a record', (_, use, error, code) => {
+  const meanwhile = async (cluster: Cluster): Promise<void> => {
+    await cluster.crash();
+    await cluster.sleep(120_000);
+    await use(cluster);
+  };
+  const expectedErrors = [error];
+  const rejected = { error: { code }, cents: 100 };
 
   test('of an attempt that has crashed', async () => {
     let calls = 0;
-    const code = thenMail(async (step, { mail }) =>
-      (calls += 1) === 1 ? credit(step).then(never) : (mail(), credit(step)),
+    const step = thenMail(async (context, { mail }) =>
+      (calls += 1) === 1 ? credit(context).then(never) : (mail(), credit(context)),
     );
-    expect(await retryLate(code, { meanwhile, expectedErrors })).toMatchObject(rejected);
+    expect(await retryLate(step, { meanwhile, expectedErrors })).toMatchObject(rejected);
   });
 
-  test('of a call for which the run has no room', async () => {
-    const code = thenMail(async (step) => {
-      for (let at = 0; at < 500; at += 1) await asks(step).credit(0, { key: `${at}` });
-      return credit(step);
+  test('for which the run has no room', async () => {
+    const step = thenMail(async (context) => {
+      for (let at = 0; at < 500; at += 1) await asks(context).credit(0, { key: `${at}` });
+      return credit(context);
     });
-    expect(await retryLate(code, { meanwhile, expectedErrors })).toMatchObject(rejected);
+    expect(await retryLate(step, { meanwhile, expectedErrors })).toMatchObject(rejected);
   });
 });
+
+test.each(['step', 'undo'])(
+  'a %s that crashes long after the start of its run makes its call',
+  async (kind) => {
+    let calls = 0;
+    const code: Code = async (run, { ada }) => {
+      const body = (key: string) => ((calls += 1) === 1 ? never() : reliable(ada).ask.credit(100, { key }));
+      await run.step('first', () => {}, { undo: (_, { undoKey }) => body(undoKey) });
+      await run.sleep('long', (kind === 'step' ? 40 : 50) * dayMs);
+      await run.step('refund', ({ key }) => body(key));
+    };
+    await testCluster({ host: hostOf(code, () => {}), standalone: true }, async (cluster) => {
+      await cluster.app.jobs.get('7').start('');
+      await cluster.sleep(1_000);
+      await cluster.skip(40 * dayMs);
+      if (kind === 'undo') await cluster.app.jobs.get('7').cancel();
+      await cluster.sleep(5_000);
+      await cluster.crash();
+      await cluster.sleep(120_000);
+      expect([calls, await cluster.app.ada.ask.credit(0)]).toEqual([2, 100]);
+    });
+  },
+);
 
 test.each(seeds({ first: 1, count: 10 }))(
   'each run pays once and ends, through crashes, a deploy and retries on later days (seed %i)',

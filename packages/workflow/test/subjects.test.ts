@@ -85,7 +85,7 @@ test("a step's call has no subject, although a user's message has woken its run"
     },
   });
   const code = workflow(Job, (run) =>
-    run.step('write', ({ entities }) => entities(Doc).get('a').ask.write()),
+    run.step('write', ({ entities }) => entities(Doc).get('a').ask.write(undefined, { repeats: 'accepted' })),
   );
   const world = new World({ hasOutbox: true });
   const [docs, jobs] = await world.start(

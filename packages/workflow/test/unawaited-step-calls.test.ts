@@ -3,22 +3,22 @@
 import { ask, durable, protocol, silentLogger } from '@actor/core';
 import { expect, test, vi } from 'vitest';
 import type { RunStepContext } from '../src/index.ts';
-import { jobOf, Wallet, WalletWorld } from './wallet-world.ts';
+import { jobOf, repeats, Wallet, WalletWorld } from './wallet-world.ts';
 import { ids } from './world.ts';
 
 const ann = ({ entities }: RunStepContext) => entities(Wallet).get('ann').ask;
 const oneStep = (body: (context: RunStepContext) => unknown) => jobOf((run) => run.step('write', body));
 
 const forms: [string, (step: RunStepContext, cents: number) => unknown][] = [
-  ['a bare call', (step, cents) => ann(step).pay(cents)],
-  ['a call with then()', (step, cents) => ann(step).pay(cents).then(String)],
-  ['an async callback', async (step, cents) => String(await ann(step).pay(cents))],
+  ['a bare call', (step, cents) => ann(step).pay(cents, { repeats })],
+  ['a call with then()', (step, cents) => ann(step).pay(cents, { repeats }).then(String)],
+  ['an async callback', async (step, cents) => String(await ann(step).pay(cents, { repeats }))],
   [
     'a call that follows a reply',
     (step, cents) =>
       ann(step)
-        .log()
-        .then(() => ann(step).pay(cents)),
+        .log(undefined, { repeats })
+        .then(() => ann(step).pay(cents, { repeats })),
   ],
 ];
 
@@ -43,7 +43,9 @@ test.each(forms)('the refusal of %s is the final failure of its step', async (_,
 
 test('a call that fails unhandled before its step returns fails the step too', async () => {
   const world = new WalletWorld();
-  const jobs = await world.boot(oneStep((step) => (void ann(step).pay(500), world.sleep(1_000))));
+  const jobs = await world.boot(
+    oneStep((step) => (void ann(step).pay(500, { repeats }), world.sleep(1_000))),
+  );
   await expect(world.settle(jobs.get('1').run(''))).rejects.toMatchObject({ code: 'WORKFLOW_CANCELLED' });
 });
 
@@ -54,7 +56,7 @@ test('a handled failure after the return is logged, and the step keeps its resul
   const jobs = await world.node(
     'a',
     oneStep((step) =>
-      Promise.race([ann(step).pay(1, { timeoutMs: 500 }), world.sleep(100).then(() => 'late')]),
+      Promise.race([ann(step).pay(1, { repeats, timeoutMs: 500 }), world.sleep(100).then(() => 'late')]),
     ),
   );
   expect(await world.settle(jobs.get('1').run(''))).toBe('late');
@@ -65,7 +67,7 @@ test('a step that waits for its calls holds no permit, and a cancellation withdr
   const world = new WalletWorld();
   const undone: unknown[] = [];
   const code = jobOf((run, input) =>
-    run.step('write', (step) => (input === 'pay' && void ann(step).pay(1), 'result'), {
+    run.step('write', (step) => (input === 'pay' && void ann(step).pay(1, { repeats }), 'result'), {
       undo: (result) => undone.push(result),
     }),
   );
@@ -97,7 +99,7 @@ test.each([
   world.logger = { ...silentLogger, warn, child: () => world.logger };
   const code = oneStep(async ({ entities }) => {
     const controller = new AbortController();
-    const call = entities(Slow).get('1').ask.work(undefined, { signal: controller.signal });
+    const call = entities(Slow).get('1').ask.work(undefined, { repeats, signal: controller.signal });
     const winner = await Promise.race([call, world.sleep(500).then(() => 'late')]);
     controller.abort();
     return winner;
@@ -116,9 +118,13 @@ test.each([
 test("an undo waits for a call in flight that was given the step's own signal", async () => {
   const [world, events] = [new WalletWorld(), [] as string[]];
   const code = jobOf((run) =>
-    run.step('write', ({ entities, signal }) => entities(Slow).get('1').ask.work(undefined, { signal }), {
-      undo: () => events.push('undone'),
-    }),
+    run.step(
+      'write',
+      ({ entities, signal }) => entities(Slow).get('1').ask.work(undefined, { repeats, signal }),
+      {
+        undo: () => events.push('undone'),
+      },
+    ),
   );
   const one = (await world.start('a', () => (hostSlow(world, events), world.host('a', code)))).get('1');
   await world.settle(one.start(''));
@@ -130,7 +136,7 @@ test("an undo waits for a call in flight that was given the step's own signal", 
 
 test('a step in a batch waits for its calls', async () => {
   const world = new WalletWorld();
-  const jobs = await world.boot(oneStep((step) => void ann(step).pay(1)));
+  const jobs = await world.boot(oneStep((step) => void ann(step).pay(1, { repeats })));
   for (const id of await world.settle(jobs.startAll(['', '']))) await world.settle(jobs.get(id).result());
   expect(await world.log()).toEqual([-1, -1]);
 });

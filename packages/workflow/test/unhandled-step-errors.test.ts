@@ -3,16 +3,16 @@
 import { EventEmitter } from 'node:events';
 import { silentLogger } from '@actor/core';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { workflow } from '../src/index.ts';
-import { jobOf, Wallet, WalletWorld } from './wallet-world.ts';
+import { type RunStepContext, type RunUndoContext, workflow } from '../src/index.ts';
+import { jobOf, repeats, Wallet, WalletWorld } from './wallet-world.ts';
 import { Job, never } from './world.ts';
 
-/** What the contexts of a step and of an undo have in common. */
-interface Context {
-  entities(protocol: typeof Wallet): { get(id: string): { ask: { pay(cents: number): Promise<number> } } };
-}
+type Context = RunStepContext | RunUndoContext;
 
-const pay = (context: Context, cents: number) => context.entities(Wallet).get('ann').ask.pay(cents);
+const pay = (context: Context, cents: number): Promise<number> =>
+  'undoKey' in context
+    ? context.entities(Wallet).get('ann').ask.pay(cents)
+    : context.entities(Wallet).get('ann').ask.pay(cents, { repeats });
 const fail = (message = 'down'): never => {
   throw new Error(message);
 };

@@ -98,9 +98,9 @@ test('a step that has ended holds no permit while its last call is in flight', a
   const world = new WalletWorld();
   const write = async ({ entities }: RunStepContext): Promise<void> => {
     const { pay } = entities(Wallet).get('ann').ask;
-    await pay(1);
+    await pay(1, { repeats: 'accepted' });
     world.stall('a', 'b', 2_000);
-    await pay(2);
+    await pay(2, { repeats: 'accepted' });
   };
   await world.start('b', (cluster) => cluster.entities(createWallet(), { store: world.store('b') }));
   const code = jobOf((run, input) =>

@@ -4,6 +4,9 @@ import { ask, durable, protocol, refuse } from '@actor/core';
 import { type Run, type Workflow, workflow } from '../src/index.ts';
 import { Job, World } from './world.ts';
 
+/** The option of a step's call without a key. */
+export const repeats = 'accepted';
+
 export const Wallet = protocol('wallet', {
   pay: ask<number, number, { tooLow: { balance: number } }>(),
   refund: ask<number, number, { closed: void }>(),

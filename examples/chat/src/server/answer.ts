@@ -17,11 +17,13 @@ export const answer = workflow(Answer, (run, { room, id, question }, model: Mode
     'model',
     async ({ entities, signal }): Promise<Line['status']> => {
       const ref = entities(Room).get(room);
-      const written = (await ref.ask.history({ before: id + 1 })).at(-1)?.text ?? '';
+      // Each execution continues after the stored words, so its calls need no keys.
+      const options = { repeats: 'accepted' } as const;
+      const written = (await ref.ask.history({ before: id + 1 }, options)).at(-1)?.text ?? '';
       let { length } = written;
       for await (const text of model({ question, written, signal })) {
         if ((length += text.length) > answerMaxLength) return 'stopped';
-        await ref.ask.extendAnswer({ id, text });
+        await ref.ask.extendAnswer({ id, text }, options);
       }
       return 'done';
     },

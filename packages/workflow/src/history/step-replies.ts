@@ -1,7 +1,10 @@
 // Limits the replies that a run stores for the keyed calls of its unfinished steps and undos. A receiver forgets a key
-// after a day, but a stuck run waits without a limit. So the run holds these replies until their step has an outcome.
+// after some days, but a stuck run waits without a limit. So the run holds these replies until their step has an outcome.
+//
+// A call without a record is new only if every earlier attempt has ended, and all its calls had room.
 
-import type { StepReply, StepState } from './records.ts';
+import type { History } from './history.ts';
+import type { StepReply, StepStart, StepState } from './records.ts';
 import { serializedByteLength } from './values.ts';
 
 /** The number of replies in one run. */
@@ -30,4 +33,23 @@ export function fitStepReplies(
     freeBytes -= bytes;
     return reply;
   });
+}
+
+/** Returns a time before which the step or undo with this start record can't have run. */
+export function earliestStartMs({ entries, round }: History, { askedAt = 0 }: StepStart): number {
+  return entries[askedAt - 1]?.atMs ?? round?.beganMs ?? 1;
+}
+
+/**
+ * Returns the time since which a step may have made calls that the run has no record of, or undefined if it has made none.
+ * @param next - The start record for the step's next attempt.
+ */
+export function findUnrecordedSinceMs(history: History, id: string, next: StepStart): number | undefined {
+  const { waits, untracked } = history;
+  const { start, tries = 0 } = waits[id] ?? {};
+  if (start?.hasAllReplies === true) return undefined;
+  if (start?.unrecordedSinceMs !== undefined) return start.unrecordedSinceMs;
+  const mayHaveRun =
+    start !== undefined || tries > 0 || (untracked !== undefined && (next.askedAt ?? 0) <= untracked.upTo);
+  return mayHaveRun ? earliestStartMs(history, next) : undefined;
 }

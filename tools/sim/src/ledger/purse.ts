@@ -93,7 +93,10 @@ export async function creditAfter(
   const purse = entities(Purse).get(purseOf(payer.operation)).ask;
   payer.operation.hasCredits = true;
   for (const item of credits)
-    void purse.credit({ ...paymentOf(payer, item), error: item === credits.at(-1) ? failure : undefined });
+    void purse.credit(
+      { ...paymentOf(payer, item), error: item === credits.at(-1) ? failure : undefined },
+      { repeats: 'accepted' },
+    );
   payer.ledger.count('steps that do not await their calls');
   return receiptOf(payer.run, payer.operation.id);
 }
