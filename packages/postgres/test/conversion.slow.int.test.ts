@@ -210,14 +210,11 @@ describe.skipIf(!hasPostgres || isBouncerWanted)('the conversion of old data', (
     expect(await database.content()).toEqual(await contentWithoutFault(3));
   });
 
-  test('a step that takes too long names the statement that prepares it', async () => {
+  test('a step that takes too long is named as the cause, and the next start repeats it', async () => {
     const database = await restore(10);
     await injectFault(database, 'schema_step', 'new.version = 17', 'raise query_canceled');
-    const message = await database.convert().catch((error: Error) => error.message);
+    await expect(database.convert()).rejects.toThrow(/has version 16.*has taken too long/);
     await removeFault(database);
-    const [, statement = ''] = String(message).split('run: ');
-    expect(statement).toMatch(/^create index concurrently/);
-    await database.sql(statement);
     await database.convert();
     expect(await database.content()).toEqual(await contentWithoutFault(10));
   });

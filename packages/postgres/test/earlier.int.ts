@@ -5,7 +5,7 @@ import type { Pool } from 'pg';
 import { IndexNames, keyColumns } from '../src/store/index-names.ts';
 
 const functions = `listed_as list_earlier entity_changed entity_dropped put_row put_wake put_rows put_wakes read_beside load_beside
-  put_uncovered_rows long_hit find_keys find_rows find_due tally_wakes`;
+  put_uncovered_rows long_hit find_keys find_rows find_due tally_wakes entity_inlined`;
 const tables = 'entity_key entity_place entity_wake entity_cluster entity_listing';
 
 const queueFunctions = `reject_earlier send_messages consume_messages put_items read_messages message_heads count_messages

@@ -75,9 +75,9 @@ describe.skipIf(!hasPostgres)('state conformance', () => {
 
   // Each case uses its own cluster name in the same tables, which also tests isolation between clusters.
   let made = 0;
-  const fixture = async (): Promise<StateIndexFixture> => {
+  const fixture = async (isActive: () => boolean): Promise<StateIndexFixture> => {
     const clusterName = `cluster-${(made += 1)}`;
-    const context = { runtime, clusterName, logger: silentLogger } as never;
+    const context = { runtime, clusterName, logger: silentLogger, clusterVersion: { isActive } } as never;
     let db = postgres({ connectionString: server.connectionString, valueMaxBytes: 100_000 });
     return {
       ...realTime(runtime),
@@ -93,13 +93,18 @@ describe.skipIf(!hasPostgres)('state conformance', () => {
       },
     };
   };
+  // Nodes learn of an upgrade at different times, so a write can find either form of a row.
+  let asked = 0;
+  const alternate = () => (asked += 1) % 7 < 4;
   describe.each([
-    ['index', stateIndexSuite],
-    ['queue', stateQueueSuite],
-    ['items', stateItemsSuite],
-    ['snapshot', stateSnapshotSuite],
-  ] as const)('%s', (_, suiteOf) => {
-    const cases = suiteOf(fixture).filter(({ requires }) => requires !== 'bounded');
+    ['index, in version 8', stateIndexSuite, () => false],
+    ['index', stateIndexSuite, () => true],
+    ['index, during an upgrade', stateIndexSuite, alternate],
+    ['queue', stateQueueSuite, () => true],
+    ['items', stateItemsSuite, () => true],
+    ['snapshot', stateSnapshotSuite, alternate],
+  ] as const)('%s', (_, suiteOf, isActive) => {
+    const cases = suiteOf(() => fixture(isActive)).filter(({ requires }) => requires !== 'bounded');
     for (const c of cases) test(c.name, () => c.run());
   });
 });

@@ -5,6 +5,7 @@ import { ActorError, isActorError, type Logger, type Runtime } from '@actor/core
 
 import { isLockTimeout, isReadOnly, isStatementTimeout } from '../connection/database-error.ts';
 import { Database, type RunStatement } from '../connection/database.ts';
+import { buildIndex } from './index-builds.ts';
 import { migrationSteps, quoteIdentifier } from './schema.ts';
 
 /** The advisory lock that serializes concurrent migrations. The value is arbitrary but must never change. */
@@ -64,6 +65,8 @@ export class SchemaMigrator {
     database.serverDefaults = serverDefaults;
     for (let applied = found; !isComplete(applied, schema);) {
       try {
+        const { index } = migrationSteps[applied.length] ?? {};
+        if (index !== undefined) await buildIndex(database, quoteIdentifier(schema), index);
         applied = await database.transaction('migrating the schema', (run) => applyNextSteps(run, schema));
       } catch (cause) {
         const error = withRemedy(cause, schema, applied.length);
@@ -152,7 +155,7 @@ function wrongEncodingError(encoding: unknown): ActorError {
 /** Adds the remedy to the error of a step. Any other error, such as a lost connection, is returned unchanged. */
 function withRemedy(error: unknown, schema: string, version: number): unknown {
   if (!isActorError(error)) return error;
-  const remedy = remedyFor(error, schema, version);
+  const remedy = remedyFor(error);
   if (remedy === undefined) return error;
   const state =
     version === 0
@@ -162,7 +165,7 @@ function withRemedy(error: unknown, schema: string, version: number): unknown {
   return new ActorError(code, `${error.message}. ${state} ${remedy}`, { cause, outcome, details });
 }
 
-function remedyFor(error: ActorError, schema: string, version: number): string | undefined {
+function remedyFor(error: ActorError): string | undefined {
   if (error.details['sqlState'] === '42501')
     return "Start one node with the role that owns the schema or may create it, and then grant this node's role access to the new tables.";
   if (isReadOnly(error)) return 'Start a node on the primary server, with a role that is not read-only.';
@@ -170,8 +173,7 @@ function remedyFor(error: ActorError, schema: string, version: number): string |
   const retry = `A running node tries again every ${retryDelayMs / 1_000} s.`;
   if (isLockTimeout(error))
     return `Another session locks one of its tables, as pg_dump and long transactions do. Wait for that session or end it. ${retry}`;
-  if (!isStatementTimeout(error)) return undefined;
-  const preparation = migrationSteps[version]?.preparation?.(quoteIdentifier(schema));
-  const ifRepeated = preparation === undefined ? '' : ` If this error persists, run: ${preparation}`;
-  return `The next step, or another node's migration, has taken too long. ${retry}${ifRepeated}`;
+  return isStatementTimeout(error)
+    ? `The next step, or another node's migration, has taken too long. ${retry}`
+    : undefined;
 }

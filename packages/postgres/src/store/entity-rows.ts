@@ -12,6 +12,7 @@ import {
   type StoredIndexRow,
   type StoredReminders,
 } from './index-content.ts';
+import { decodeInlineRow, type StoredInlineRow } from './inline-rows.ts';
 
 export const isNextRevision = (row: Row | undefined, { extras }: Write): boolean =>
   typeof extras?.revision !== 'number' || extras.revision === Number(row?.['revision']) + 1;
@@ -35,23 +36,28 @@ export function toStateMark(row: Row | undefined): StateMark {
 }
 
 export function toStoredState([row, ...events]: readonly Row[]): StoredState {
-  const beside = (row?.['beside'] ?? '[null,null]') as string;
-  const [indexRow, wake] = JSON.parse(beside) as [StoredIndexRow | null, StoredReminders | null];
+  const beside = (row?.['beside'] ?? '[null,null,null]') as string;
+  const [tableRow, wake, inlineRow] = JSON.parse(beside) as [
+    StoredIndexRow | null,
+    StoredReminders | null,
+    StoredInlineRow | null,
+  ];
+  const indexRow = parseIndexRow(tableRow, inlineRow);
   const revision = Number(row?.['revision'] ?? 0);
   return {
     fence: toStateMark(row).fence,
     value: row && fromContentColumns(row),
     events: events.flatMap((event) => fromContentColumns(event) ?? []),
-    ...(indexRow !== null && { row: parseIndexRow(indexRow) }),
+    ...(indexRow !== null && { row: indexRow }),
     ...(revision > 0 && { times: { revision, ...(wake !== null && { wake: decodeReminders(wake) }) } }),
   };
 }
 
-function parseIndexRow(stored: StoredIndexRow): IndexRow {
+function parseIndexRow(tableRow: StoredIndexRow | null, inlineRow: StoredInlineRow | null): IndexRow | null {
   try {
-    return decodeIndexRow(stored);
+    return tableRow ? decodeIndexRow(tableRow) : inlineRow && decodeInlineRow(inlineRow);
   } catch {
-    throw storageCorrupt("an entity's index row in entity_key is malformed");
+    throw storageCorrupt("an entity's index row is malformed");
   }
 }
 

@@ -22,6 +22,7 @@ import { type ContentColumns, toContentColumns, emptyContent } from './content.t
 import { type OptionalWriteColumns, keyListingLevels, type Write } from './entity-statements.ts';
 import { toIndexRowColumns, toReminderColumns } from './index-content.ts';
 import { encodeWtf8, type IndexNames, keyColumns, entityTypeOf } from './index-names.ts';
+import { toInlineReminderColumns, toInlineRowColumns } from './inline-rows.ts';
 
 export interface EntityWritesOptions extends Pick<StateStoreContext, 'clusterVersion'> {
   readonly valueMaxBytes: number;
@@ -33,8 +34,10 @@ const emptyOptionalColumns: OptionalWriteColumns = {
   key: null,
   exactKey: null,
   row: null,
+  inlineRow: null,
   revision: null,
   wake: null,
+  inlineWake: null,
 };
 const emptyWriteFields = { bytes: 0, ...emptyContent, isMarked: false, hasEvents: false };
 
@@ -75,12 +78,14 @@ export class EntityWrites {
     const isMarked = kind !== 'save' && this.#options.keepsEvents && key.includes('/');
     const hasEvents = events !== 0;
     const listing = kind === 'delete' ? keyListingLevels.nothing : keyListingLevelOf(key, row, isFirst);
+    const id = this.#indexNames.rowIdForKey(key);
     const extras = this.#buildOptionalColumns(
       key,
-      listing === keyListingLevels.row && typeof row === 'object' ? row : undefined,
+      id,
+      listing,
+      typeof row === 'object' ? row : undefined,
       times,
     );
-    const id = this.#indexNames.rowIdForKey(key);
     const sentBytes =
       bytes + optionalColumnsSizeBytes(extras) + (changes === undefined ? 0 : changesSizeBytes(changes));
     const write = {
@@ -116,8 +121,7 @@ export class EntityWrites {
   row(key: string, row: IndexRow, { epoch, version }: Fence): Write | undefined {
     if (entityTypeOf(key) === undefined || !isPositiveInteger(epoch) || !isPositiveInteger(version))
       return undefined;
-    const extras = this.#buildOptionalColumns(key, row, undefined);
-    return withEntityKey(this.#buildWriteWithoutState('row', key, { epoch, version }, extras), key);
+    return withEntityKey(this.#buildWriteWithoutState('row', key, { epoch, version }, row, undefined), key);
   }
 
   /**
@@ -126,8 +130,7 @@ export class EntityWrites {
    */
   buildRemindersWrite(key: string, times: StateTimes, epoch: number): Write {
     if (!isPositiveInteger(epoch)) throw this.refusalError('outdated');
-    const extras = this.#buildOptionalColumns(key, undefined, times);
-    return this.#buildWriteWithoutState('times', key, { epoch, version: 0 }, extras);
+    return this.#buildWriteWithoutState('times', key, { epoch, version: 0 }, undefined, times);
   }
 
   /** Returns whether the stored reminders equal those of the write. */
@@ -161,28 +164,52 @@ export class EntityWrites {
     return toContentColumns(bytes, isValidJson, this.#options.clusterVersion?.isActive(9));
   }
 
-  #buildWriteWithoutState(kind: 'row' | 'times', key: string, fence: Fence, extras: Write['extras']): Write {
-    const [id, sentBytes] = [this.#indexNames.rowIdForKey(key), optionalColumnsSizeBytes(extras)];
+  #buildWriteWithoutState(
+    kind: 'row' | 'times',
+    key: string,
+    fence: Fence,
+    row: IndexRow | undefined,
+    times: StateTimes | undefined,
+  ): Write {
+    const id = this.#indexNames.rowIdForKey(key);
     const listing = kind === 'row' ? keyListingLevels.row : keyListingLevels.nothing;
-    return { kind, id, ...fence, ...emptyWriteFields, listing, extras, sentBytes };
+    const extras = this.#buildOptionalColumns(key, id, listing, row, times);
+    return {
+      kind,
+      id,
+      ...fence,
+      ...emptyWriteFields,
+      listing,
+      extras,
+      sentBytes: optionalColumnsSizeBytes(extras),
+    };
   }
 
   #buildOptionalColumns(
     key: string,
-    row: IndexRow | undefined,
+    id: Buffer,
+    listing: Write['listing'],
+    givenRow: IndexRow | undefined,
     times: StateTimes | undefined,
   ): OptionalWriteColumns | undefined {
+    const row = listing === keyListingLevels.row ? givenRow : undefined;
     if (row === undefined && times === undefined) return undefined;
     if (times !== undefined && !isPositiveInteger(times.revision)) throw this.refusalError('outdated');
     const wake = times?.wake;
     if (wake !== undefined && wake.notes.length > this.#options.valueMaxBytes / 2)
       throw this.refusalError('too-large');
+    const isInline = this.#options.clusterVersion?.isActive(9) === true;
+    const inlineRow = row && isInline ? toInlineRowColumns(this.#indexNames, key, row) : undefined;
+    const reminders = wake && toReminderColumns(this.#indexNames, key, wake);
+    const storesKey = listing !== keyListingLevels.nothing && keyColumns(key).exactKey === null;
     return {
       key: null,
       exactKey: null,
-      row: row === undefined ? null : toIndexRowColumns(this.#indexNames, key, row),
+      row: row && !inlineRow ? toIndexRowColumns(this.#indexNames, key, row) : null,
+      inlineRow: inlineRow ?? null,
       revision: times?.revision ?? null,
-      wake: wake === undefined ? null : toReminderColumns(this.#indexNames, key, wake),
+      wake: reminders ?? null,
+      inlineWake: reminders && isInline ? toInlineReminderColumns(id, reminders, storesKey) : null,
     };
   }
 }
@@ -204,8 +231,14 @@ const withTombstoneKey = (write: Write, key: string): Write => ({
 
 const isPositiveInteger = (count: number): boolean => Number.isSafeInteger(count) && count > 0;
 
-const optionalColumnsSizeBytes = ({ row, wake }: OptionalWriteColumns = emptyOptionalColumns): number =>
-  (row === null ? 0 : 2 * row.entry.length + row.places.length) + (wake?.notes.length ?? 0);
+const optionalColumnsSizeBytes = ({
+  row,
+  inlineRow,
+  wake,
+}: OptionalWriteColumns = emptyOptionalColumns): number =>
+  (row === null ? 0 : 2 * row.entry.length + row.places.length) +
+  (inlineRow?.fields.length ?? 0) +
+  (wake?.notes.length ?? 0);
 
 function keyListingLevelOf(key: string, row: SaveWriteOptions['row'], isFirst: boolean): Write['listing'] {
   if (row === 'unlisted' || entityTypeOf(key) === undefined) return keyListingLevels.nothing;

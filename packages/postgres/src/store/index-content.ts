@@ -9,7 +9,7 @@ import { hashBytes, type IndexNames, entityTypeOf, toBinaryKey, toStorableText }
 
 /** A losslessly encoded field value. A date is an array of its milliseconds, and -0 is an empty array. */
 type LosslessValue = Exclude<IndexValue, Date> | readonly [number?];
-type LosslessFields = Record<string, LosslessValue | IndexValue>;
+export type LosslessFields = Record<string, LosslessValue | IndexValue>;
 
 export type StoredIndexHit = readonly [place: string, key: string, fields: LosslessFields];
 export type StoredIndexRow = readonly [entry: string, parts: readonly string[], places: readonly string[]];
@@ -50,8 +50,9 @@ export interface ReminderColumns extends Wake {
   readonly key: string;
 }
 
-/** The text that starts a hex-encoded bytea value inside a PostgreSQL array literal. */
-const byteaLiteralPrefix = String.raw`\\x`;
+/** Formats bytes as a `bytea[]` literal, each after its prefix in hexadecimal. */
+export const byteaArrayLiteral = (all: readonly Uint8Array[], prefixes: readonly string[] = []): string =>
+  `{${all.map((bytes, at) => String.raw`\\x${prefixes[at] ?? ''}${Buffer.from(bytes).toString('hex')}`).join()}}`;
 
 /** Returns the `entity_key` columns for an index row, or null if the key can't be indexed. */
 export function toIndexRowColumns(names: IndexNames, key: string, row: IndexRow): IndexRowColumns | null {
@@ -61,9 +62,6 @@ export function toIndexRowColumns(names: IndexNames, key: string, row: IndexRow)
     kind,
     Object.keys(row.places),
     Object.keys(row.fields),
-  );
-  const places = Object.values(row.places).map(
-    (place, at) => `${byteaLiteralPrefix}${prefixes[at]}${Buffer.from(place).toString('hex')}`,
   );
   const exact: string[] = [];
   const plain: string[] = [];
@@ -80,7 +78,7 @@ export function toIndexRowColumns(names: IndexNames, key: string, row: IndexRow)
     fields: `{${plain.join()}}`,
     entry: `${JSON.stringify(key)},{${exact.join()}}`,
     parts,
-    places: `{${places.join()}}`,
+    places: byteaArrayLiteral(Object.values(row.places), prefixes),
     isCovering: row.isCovering ?? true,
   };
 }
@@ -126,13 +124,13 @@ export function decodeReminders([shard, dueMs, setMs, count, failed, notes]: Sto
 /** Decodes a bytea value from PostgreSQL's JSON output. */
 export const decodeBytea = (text: string): Buffer => Buffer.from(text.slice(2), 'hex');
 
-function toLosslessJson(value: IndexValue): string {
+export function toLosslessJson(value: IndexValue): string {
   if (typeof value === 'object') return value === null ? 'null' : `[${value.getTime()}]`;
   return Object.is(value, -0) ? '[]' : JSON.stringify(value);
 }
 
 /** Decodes losslessly encoded fields in place. */
-function decodeFields(fields: LosslessFields): IndexRow['fields'] {
+export function decodeFields(fields: LosslessFields): IndexRow['fields'] {
   for (const name in fields) {
     const value = fields[name];
     // oxlint-disable-next-line no-restricted-globals -- this decodes a stored date and does not read the clock

@@ -33,6 +33,16 @@ export interface IndexRowShape {
   readonly labels: readonly FieldJsonPrefixes[];
 }
 
+/** A row of `entity_shape`, which names the lists and fields of inline index rows. */
+export interface InlineShape {
+  /** A 64-bit hash of the other columns, in decimal. */
+  readonly id: string;
+  readonly scope: Buffer;
+  readonly cluster: string;
+  /** An array literal. */
+  readonly parts: string;
+}
+
 /** The JSON text that precedes the value of a field. */
 interface FieldJsonPrefixes {
   readonly name: string;
@@ -48,6 +58,7 @@ export class IndexNames {
   readonly clusterName: string;
   readonly #entityTypePrefixes = new Map<string, Buffer>();
   readonly #rowShapes = new Map<string, IndexRowShape>();
+  readonly #inlineShapes = new Map<string, InlineShape>();
 
   constructor(clusterName: string) {
     this.clusterName = clusterName;
@@ -73,6 +84,16 @@ export class IndexNames {
   /** Returns the prefix of an index's sort keys. */
   indexSortKeyPrefix(kind: string, list: string): Buffer {
     return hashOf(JSON.stringify([this.clusterName, kind, list]));
+  }
+
+  inlineShape(kind: string, lists: readonly string[], fields: readonly string[]): InlineShape {
+    const name = JSON.stringify([this.clusterName, kind, lists, fields]);
+    return getOrCompute(this.#inlineShapes, name, () => ({
+      id: String(hashOf(name).readBigInt64BE()),
+      scope: this.entityTypePrefix(kind),
+      cluster: toStorableText(this.clusterName),
+      parts: textArrayLiteral(encodeIndexAndFieldNames(lists, fields)),
+    }));
   }
 
   shape(kind: string, lists: readonly string[], fields: readonly string[]): IndexRowShape {

@@ -28,9 +28,12 @@ interface ExpectedKeyState {
 }
 
 const entityTypes = ['k', 'kk'];
-const indexNames = ['by', 'other'];
+const indexNames = ['id', 'by', 'other', 'third'];
 const shards = [0, 1, 2];
 const keysPerEntityType = 12;
+
+/** Returns the sort key that the cluster gives an ASCII id in the list `id`. */
+const idSortKey = (id: string): Uint8Array => Uint8Array.of(5, ...encodeUtf8(id).map((byte) => byte + 2), 0);
 
 export class IndexModel {
   readonly #random: RandomStream;
@@ -104,11 +107,23 @@ export class IndexModel {
 
   #randomRow(key: string): IndexRow {
     const random = this.#random;
-    const place = (): Uint8Array => Uint8Array.of(random.below(4), ...encodeUtf8(key));
+    const place = (list: string): Uint8Array =>
+      list === 'id' ? idSortKey(key.slice(-1)) : Uint8Array.of(random.below(4), ...encodeUtf8(key));
+    const at = random.pick([null, 0, 1, 'text']);
     return {
-      fields: { at: random.below(3), ...(random.chance(0.8) && { more: new Date(random.below(3)) }) },
-      places: Object.fromEntries(indexNames.filter(() => random.chance(0.8)).map((list) => [list, place()])),
+      fields: { at, ...(random.chance(0.8) && { more: new Date(random.below(3)) }) },
+      places: Object.fromEntries(
+        indexNames.filter(() => random.chance(0.8)).map((list) => [list, place(list)]),
+      ),
+      ...(random.chance(0.6) && { isCovering: false }),
     };
+  }
+
+  /** Returns a bound at an id's sort key, or just beside it. */
+  #randomIdBound(ids: string): Uint8Array {
+    const sortKey = idSortKey(ids.charAt(this.#random.below(ids.length)));
+    const start = sortKey.subarray(0, -1);
+    return this.#random.pick([sortKey, start, Uint8Array.of(...sortKey, 0), Uint8Array.of(...start, 1)]);
   }
 
   #nextRandomReminderRecord(times: StateTimes | undefined): StateTimes {
@@ -125,7 +140,10 @@ export class IndexModel {
     listed: readonly ExpectedKeyState[],
   ): Promise<void> {
     const random = this.#random;
-    const [from, before] = [Uint8Array.of(random.below(2)), Uint8Array.of(2 + random.below(3))];
+    const [from, before] =
+      whole.list === 'id'
+        ? [this.#randomIdBound('01234'), this.#randomIdBound('789abc')]
+        : [Uint8Array.of(random.below(2)), Uint8Array.of(2 + random.below(3))];
     const range = { ...whole, from, before, fields: random.pick([['at'], ['at', 'more']]) };
     const page = { limit: random.pick([2, 100]), descending: random.chance(0.5) };
     const sortKeyOf = ({ row }: ExpectedKeyState): Uint8Array | undefined =>
