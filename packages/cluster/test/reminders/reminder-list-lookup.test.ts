@@ -1,5 +1,13 @@
 // Tests that the owner of a shard loads its reminder list only if the store may have one.
-import { ActorError, durable, message, protocol, type StateStore, tell } from '@actor/core';
+import {
+  ActorError,
+  durable,
+  message,
+  protocol,
+  type StateStore,
+  type StateStoreFactory,
+  tell,
+} from '@actor/core';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { replicatedState } from '../../src/index.ts';
 import { World } from '../world.ts';
@@ -51,4 +59,51 @@ test("a failed lookup appears in the node's health, as a failed load does", asyn
   const hasAnyKey = () => Promise.reject(new ActorError('ACTOR_STORAGE_UNAVAILABLE', 'The store is down.'));
   await start((store) => Object.assign(store, { index: { ...store.index, hasAnyKey } }));
   expect(world.node('a').health().warnings).toEqual([expect.stringContaining('a load failed')]);
+});
+
+/** Starts 20 types on a store whose background requests take 10 ms, and counts those requests. */
+async function countRequestsOfStart(hasAnyKey: (() => Promise<boolean>) | undefined) {
+  const node = await world.start('a', { ...world.withRaft('a'), joinAddresses: [] });
+  const counts = { requests: 0, open: 0, openMax: 0 };
+  const counted = new Set<string>();
+  async function count<T>(request: () => Promise<T>): Promise<T> {
+    counts.requests += 1;
+    counts.openMax = Math.max(counts.openMax, (counts.open += 1));
+    await new Promise<void>((resolve) => node.system.runtime.after(10, resolve));
+    return request().finally(() => (counts.open -= 1));
+  }
+  const store: StateStoreFactory = (context) => {
+    const inner = replicatedState()(context);
+    const [load, { tally }] = [inner.load.bind(inner), inner.index];
+    const index: StateStore['index'] = {
+      ...inner.index,
+      hasAnyKey: hasAnyKey && (() => count(hasAnyKey)),
+      tally(type, shards) {
+        if (!type.startsWith('bell')) return tally(type, shards);
+        for (const shard of shards) counted.add(`${type} ${shard}`);
+        return count(() => tally(type, shards));
+      },
+    };
+    inner.load = (key, ...rest) =>
+      key.endsWith(':reminders') ? count(() => load(key, ...rest)) : load(key, ...rest);
+    return Object.assign(inner, { index });
+  };
+  for (let at = 0; at < 20; at += 1) {
+    const type = durable(protocol(`bell-${at}`, { ring: tell() }), { state: () => 0, on: { ring() {} } });
+    node.entities(type, { shards: 32, store });
+  }
+  await world.simulation.advance(5_000);
+  expect(counted.size).toBe(20 * 32);
+  return counts;
+}
+
+test('the shards of a type share the requests of a start, however many types there are', async () => {
+  expect((await countRequestsOfStart(async () => false)).requests).toBeLessThan(20 * 3);
+});
+
+test.each([
+  ["can't look up many keys", undefined],
+  ['has lists', async () => true],
+])('a store that %s gets at most 50 requests of a start at once', async (_, hasAnyKey) => {
+  expect((await countRequestsOfStart(hasAnyKey)).openMax).toBe(50);
 });

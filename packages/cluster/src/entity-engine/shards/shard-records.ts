@@ -8,9 +8,10 @@ import { type Shard, ShardKey } from './shard.ts';
 import type { ShardSet } from './shard-set.ts';
 
 const loadRetryMs = 5_000;
+const shardsLoadedTogetherMax = 256;
 
 /**
- * Creates the semaphore that limits concurrent background loads from one store. It allows half of the store's
+ * Creates the semaphore that limits concurrent background requests to one store. It allows half of the store's
  * concurrent loads, which leaves the other half for entities.
  */
 export const createRecordLoadLimit = (): Semaphore => new Semaphore(50);
@@ -24,12 +25,14 @@ export interface ShardRecordsOptions<R> {
    * is loaded again.
    */
   readonly load: (shard: Shard, onLost: () => void) => Promise<R>;
+  /** Loads the records of many shards with one request at a time. Resolves with undefined if each needs its own `load`. */
+  readonly loadAll?: ((shards: readonly Shard[]) => Promise<readonly R[] | undefined>) | undefined;
   readonly onLoaded: (shard: Shard, record: R) => void;
   /** Called when the delay of `retryLater` has passed. @defaultValue calls `handleOwnerChange` */
   readonly onRetry?: ((number: number) => void) | undefined;
   /** The log message for a failed load. */
   readonly failureMessage: string;
-  /** Limits the number of concurrent background loads. @defaultValue a new semaphore for this object alone */
+  /** Limits the number of concurrent background requests. @defaultValue a new semaphore for this object alone */
   readonly loadLimit?: Semaphore | undefined;
   readonly runtime: Runtime;
   readonly logger: Logger;
@@ -104,7 +107,8 @@ export class ShardRecords<R> {
 
   /** Loads the record again after `before` has resolved. Callers of `loadNow` wait for the new record. It never rejects. */
   async reload(shard: Shard, before: Promise<void>): Promise<void> {
-    if (shard.get(this.#entryShardKey) !== undefined) await this.#load(shard, before);
+    if (shard.get(this.#entryShardKey) === undefined) return;
+    await this.#load(shard, (...all) => before.then(() => this.#options.load(...all)));
   }
 
   /** Yields the loaded records with the numbers of their shards. */
@@ -145,28 +149,41 @@ export class ShardRecords<R> {
     this.#isLoading = true;
     while (this.#shardsToLoad.size > 0 && !this.#isStopped) {
       const release = await this.#loadLimit.acquire();
-      const [shard] = this.#shardsToLoad;
-      if (shard === undefined || this.#isStopped) release();
+      const [shard] = (await this.#loadTogether()) ? [] : this.#shardsToLoad;
+      const loading = shard === undefined || this.#isStopped ? Promise.resolve() : this.#load(shard);
       // Release the permit in a later macrotask. Otherwise a store that replies immediately would keep this
       // work running in microtasks and starve the event loop.
-      else void this.#load(shard).then(() => this.#options.runtime.macrotask(release));
+      void loading.then(() => this.#options.runtime.macrotask(release));
     }
     this.#isLoading = false;
   }
 
+  /** Loads the first queued shards with `loadAll`, and resolves with false if they can't share their requests. */
+  async #loadTogether(): Promise<boolean> {
+    const { loadAll, runtime } = this.#options;
+    if (loadAll === undefined || this.#isStopped) return false;
+    const shards: Shard[] = [];
+    for (const shard of this.#shardsToLoad) if (shards.push(shard) === shardsLoadedTogetherMax) break;
+    const loading = outsideAsyncContext(runtime, () => loadAll(shards));
+    // A failure counts as that of each shard's load.
+    if ((await loading.catch(() => [])) === undefined) return false;
+    // The shards have stayed in the queue, so `loadNow` may have taken some.
+    for (const [at, shard] of shards.entries())
+      if (this.#shardsToLoad.has(shard) && !this.#isStopped)
+        void this.#load(shard, async () => (await loading)?.[at] as R);
+    return true;
+  }
+
   /** Resolves when the load has succeeded or failed. */
-  #load(shard: Shard, before?: Promise<void>): Promise<void> {
-    const { load, onLoaded, failureMessage, logger, runtime } = this.#options;
+  #load(shard: Shard, load = this.#options.load): Promise<void> {
+    const { onLoaded, failureMessage, logger, runtime } = this.#options;
     this.#shardsToLoad.delete(shard);
     if (shard.isClosed) return Promise.resolve();
     // Ignore `onLost` while the load is still running, because the load then rejects and is retried anyway.
     const onLost = (): void => void (entry.record !== undefined && this.#discardEntry(entry));
     const entry: RecordEntry<R> = shard.set(this.#entryShardKey, {
       shard,
-      loading: outsideAsyncContext(
-        runtime,
-        () => before?.then(() => load(shard, onLost)) ?? load(shard, onLost),
-      ),
+      loading: outsideAsyncContext(runtime, () => load(shard, onLost)),
       record: undefined,
     });
     return entry.loading.then(
