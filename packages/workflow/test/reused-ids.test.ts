@@ -9,8 +9,8 @@ test('find() and count() ignore deleted runs', async () => {
   for (const id of ids(5)) await world.settle(runs.get(id).start(['2', '4'].includes(id) ? 'sleeps' : ''));
   await world.settle(runs.get('early').tell.note(''));
   await world.pass(3_000);
-  const counts = [{}, { where: { state: 'new' } }, { where: { limit: null } }] as const;
-  expect(await world.settle(Promise.all(counts.map((query) => runs.count(query))))).toEqual([3, 1, 3]);
+  const counts = [{}, { where: { state: 'new' } }] as const;
+  expect(await world.settle(Promise.all(counts.map((query) => runs.count(query))))).toEqual([3, 1]);
   const page = await world.settle(runs.find({ limit: 2 }));
   const rest = await world.settle(runs.find({ limit: 2, after: page.next }));
   expect([page, rest].map(({ items }) => items.map(({ id }) => id))).toEqual([['2', '4'], ['early']]);

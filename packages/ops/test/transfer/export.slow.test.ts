@@ -361,3 +361,32 @@ describe('an entity type that no node hosts', () => {
     expect(await settle(exportText(first.cluster))).toMatchObject({ records: 1, complete: true });
   });
 });
+
+describe('runs in the compact forms of version 9', () => {
+  test.each([true, false])(
+    'are exported with their field names and tombstones, and are imported (target has version 9: %s)',
+    async (hasRaft) => {
+      const source = await start(createStore(), { hasRaft: true });
+      await settle(source.cluster.upgrade());
+      await settle(source.reports.get('open').start(1));
+      await settle(source.reports.get('deleted').run(0));
+      await settle(source.reports.get('deleted').delete());
+      await simulation.advance(1_000);
+      const { text } = await settle(exportText(source.cluster));
+      expect(text).toMatch(/"id":"deleted".*"tombstones":.*"message":"\$delete"/);
+      expect(text).toMatch(/"id":"open".*"summary":/);
+
+      const store = createStore();
+      const importer = await start(store, { hasRaft, maintenance: true });
+      if (hasRaft) await settle(importer.cluster.upgrade());
+      await settle(importText(importer.cluster, text));
+      const { value } = await store({} as never).read('report/deleted');
+      expect(Buffer.from(value!).includes('tombstones')).toBe(!hasRaft);
+      await settle(importer.cluster.stop());
+      const { reports } = await start(store, { hasRaft });
+      await settle(reports.get('open').tell.approve());
+      expect(await settle(reports.get('open').result())).toBe(90_000);
+      expect((await settle(reports.find())).items).toMatchObject([{ id: 'open', state: 'done' }]);
+    },
+  );
+});

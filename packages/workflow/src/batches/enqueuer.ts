@@ -13,9 +13,8 @@ import { RunCall } from '../handle/run-call.ts';
 import type { EnqueueOptions } from '../contract/run-handle.ts';
 import { enqueueOptions } from '../handle/call-options.ts';
 import { RemoteRunHandle } from '../handle/run-handle.ts';
-import { newToken } from '../handle/token.ts';
 import { WorkflowError } from '../contract/workflow-error.ts';
-import { enqueuedBatchId, enqueuedRunId, runIdAt } from '../handle/batch-ids.ts';
+import { newEnqueuedBatchId, newEnqueuedRunId, runIdAt } from '../handle/batch-ids.ts';
 import { fitsInBatch, serializeInput, type StartAllTarget } from './start-all.ts';
 
 interface Job {
@@ -35,13 +34,13 @@ const lingerMaxMs = 25;
 
 /** Starts a job of a workflow that is not batched, and returns its new id. */
 export async function enqueueRun(
-  { runtime, protocol, refOf }: StartAllTarget,
+  { runtime, protocol, refOf, hasShortIds }: StartAllTarget,
   input: unknown,
   options: EnqueueOptions | undefined,
 ): Promise<string> {
   const { timeoutMs, signal } = enqueueOptions.read(options);
   signal?.throwIfAborted();
-  const id = enqueuedRunId(newToken(runtime, 16));
+  const id = newEnqueuedRunId(runtime, hasShortIds());
   const call = new RunCall(runtime, { retryMs: timeoutMs });
   try {
     await new RemoteRunHandle(id, refOf(id), protocol, runtime, { call, isIdGenerated: true }).start(
@@ -123,8 +122,8 @@ export class BatchEnqueuer {
     timeoutMs: number,
     untilMs = this.#target.runtime.monotonicMs() + timeoutMs,
   ): Promise<void> {
-    const { runtime, refOf } = this.#target;
-    const id = enqueuedBatchId(newToken(runtime, 16));
+    const { runtime, refOf, hasShortIds } = this.#target;
+    const id = newEnqueuedBatchId(runtime, hasShortIds());
     const request = { inputs: jobs.map(({ text }) => text), retryMs: timeoutMs };
     const call = new RunCall(runtime, { key: id });
     let mayBeStoredEarlier = false;

@@ -11,8 +11,7 @@ import { validatePayload, type RunRef } from '../handle/messages.ts';
 import { retryStart } from '../handle/retry-ask.ts';
 import type { StartOptions } from '../contract/run-handle.ts';
 import { toStartTime, delayOptions } from '../handle/call-options.ts';
-import { newToken } from '../handle/token.ts';
-import { batchId, runIdAt, separateRunId } from '../handle/batch-ids.ts';
+import { batchId, newAscendingToken, runIdAt, separateRunId } from '../handle/batch-ids.ts';
 import { RemoteRunHandle } from '../handle/run-handle.ts';
 
 export interface StartAllOptions extends Omit<StartOptions, 'replace' | 'subject' | 'label'> {
@@ -41,6 +40,7 @@ export interface StartAllTarget {
   readonly runtime: Runtime;
   readonly values: ValueCodec;
   readonly refOf: (id: string) => RunRef;
+  readonly hasShortIds: () => boolean;
 }
 
 interface SerializedInput {
@@ -63,7 +63,7 @@ export async function startAll(
   options: StartAllOptions | undefined,
 ): Promise<readonly string[]> {
   const { runtime, refOf } = target;
-  const { key = newToken(runtime), subject, ...rest } = startAllOptions.read(options);
+  const { key = newAscendingToken(runtime), subject, ...rest } = startAllOptions.read(options);
   const { timeoutMs: wantedMs, signal, ...time } = delayOptions.read(rest);
   const timeoutMs = Math.min(wantedMs, startRetryMaxMs);
   const untilMs = runtime.monotonicMs() + timeoutMs;

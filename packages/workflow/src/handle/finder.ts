@@ -1,15 +1,12 @@
-// Implements `find` and `count` for runs. A tombstone has an index row like any stored state, so tombstones
-// are filtered out here.
+// Implements `find` and `count` for runs. A tombstone that was stored before cluster version 9 has an index row, so
+// tombstones are filtered out here.
 
-import type { EntityFinder, FoundEntity } from '@actor/cluster';
+import type { EntityFinder } from '@actor/cluster';
 import { ActorError, isActorError } from '@actor/core';
-import { deletedRunStepMarker } from '../history/starts.ts';
+import { isTombstoneRow } from '../history/starts.ts';
 import type { RunFields } from '../contract/status.ts';
 
 type Finder = Pick<EntityFinder<RunFields>, 'find' | 'count'>;
-
-const isTombstone = ({ state, step }: FoundEntity<RunFields>): boolean =>
-  state === 'new' && step === deletedRunStepMarker;
 
 /** Rewords the error for a query without an index. The original suggests the `index` option, which workflows lack. */
 function explainMissingList(error: unknown): never {
@@ -23,13 +20,13 @@ export function withoutTombstones(rows: Finder): Finder {
   return {
     async find(query, options) {
       let page = await rows.find(query, options).catch(explainMissingList);
-      if (!page.items.some(isTombstone)) return page;
+      if (!page.items.some(isTombstoneRow)) return page;
       const size = page.items.length;
-      const items = page.items.filter((item) => !isTombstone(item));
+      const items = page.items.filter((item) => !isTombstoneRow(item));
       const incomplete = [...(page.incomplete ?? [])];
       while (items.length < size && page.next !== undefined) {
         page = await rows.find({ ...query, limit: size - items.length, after: page.next }, options);
-        items.push(...page.items.filter((item) => !isTombstone(item)));
+        items.push(...page.items.filter((item) => !isTombstoneRow(item)));
         incomplete.push(...(page.incomplete ?? []));
       }
       return { items, next: page.next, ...(incomplete.length > 0 && { incomplete }) };
@@ -45,7 +42,7 @@ export function withoutTombstones(rows: Finder): Finder {
       let after: string | undefined;
       do {
         const page = await rows.find({ ...unstarted, after }, options);
-        count -= page.items.filter(isTombstone).length;
+        count -= page.items.filter(isTombstoneRow).length;
         after = page.next;
       } while (after !== undefined);
       // The total and the tombstones are counted by separate queries that don't share a snapshot, so the

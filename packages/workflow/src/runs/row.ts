@@ -9,8 +9,9 @@
 
 /* oxlint-disable no-restricted-globals -- dates are values here, and no clock is read */
 
-import type { IndexOptions } from '@actor/cluster';
+import type { CompactStorage, IndexOptions } from '@actor/cluster';
 import { hasEnded } from '../history/history.ts';
+import { isTombstoneRow } from '../history/starts.ts';
 import { poolPrefix } from '../history/step-options.ts';
 import { readHistory, type StoredHistory } from '../history/stored-history.ts';
 import { truncate } from '../history/values.ts';
@@ -45,4 +46,9 @@ export const runIndex: IndexOptions<StoredHistory, RunFields> = {
   readsPlainData: true,
   // Every run rewrites its row at least once, and most rows are never read.
   covering: false,
+};
+
+export const compactRow: Pick<CompactStorage, 'optionalFields' | 'isUnlisted'> = {
+  optionalFields: ['step', 'error', 'due', 'limit', 'turn', 'startedBy', 'label'],
+  isUnlisted: isTombstoneRow,
 };

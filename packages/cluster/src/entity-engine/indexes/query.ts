@@ -32,7 +32,7 @@ export interface IndexOptions<S, F> {
   readonly lists?: readonly (readonly NoInfer<FieldName<F>>[])[] | undefined;
   /**
    * Fields that are usually null. A list that begins with one omits the entities where it is null, and serves only
-   * queries for another exact value of it.
+   * queries for another value or a range of it.
    * @defaultValue []
    */
   readonly sparse?: readonly NoInfer<FieldName<F>>[] | undefined;

@@ -3,7 +3,7 @@
 // code does not need to know how reminders work or how index rows are computed.
 
 import type { KeepOptions } from '@actor/core/internal';
-import type { IndexRow, RowOptions, StateTimes } from '@actor/core/plugin';
+import type { RowOptions, StateTimes } from '@actor/core/plugin';
 
 /**
  * The fraction of the store's `valueMaxBytes` that reminders may use. It applies to the reminders of one
@@ -64,7 +64,7 @@ export interface RowContributor<Fields = unknown> {
   /** Throws if the state's fields can't be indexed. The state must be immutable. */
   requireIndexable(state: unknown): void;
   /** Returns the index row for an encoded snapshot. */
-  rowForSnapshot(value: Uint8Array, hint?: Fields): IndexRow | 'same';
+  rowForSnapshot(value: Uint8Array, hint?: Fields): WrittenRow;
   /**
    * Returns the index row for the state that results from appending `event` to the stored snapshot and
    * events.
@@ -74,7 +74,7 @@ export interface RowContributor<Fields = unknown> {
     events: readonly Uint8Array[],
     event: Uint8Array,
     hint?: Fields,
-  ): IndexRow | 'same';
+  ): WrittenRow;
   /** Records that the store has accepted a write with this index row. */
   recordWrittenRow(row: RowOption): void;
   /** Marks the stored index row as stale, so that the next write sends the full row instead of `'same'`. */
@@ -110,3 +110,4 @@ export async function addRemindersToTransaction(
 
 /** The index row that a write passes to the store, or the instruction to keep or drop the stored row. */
 export type RowOption = RowOptions['row'];
+export type WrittenRow = NonNullable<RowOption>;

@@ -237,7 +237,7 @@ export class IndexBuilder {
     if (row === undefined) return store.putRow(key, ours, fence);
     const theirs = index.fieldFromId?.completeRow(idOf(key), row) ?? row;
     const isConflict = Object.entries(index.filterKnownFields(theirs.fields)).some(
-      ([name, value]) => !isSameValue(value, ours.fields[name]),
+      ([name, value]) => !isSameValue(value, index.withOmittedFields(ours.fields)[name]),
     );
     if (!isConflict) return store.putRow(key, mergeRows(theirs, ours, index), fence);
     await store.putRow(key, ours, fence);

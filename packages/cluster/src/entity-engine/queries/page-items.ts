@@ -59,7 +59,7 @@ export async function toPageItems(
       if (!isUnindexable(error)) throw error;
       if (readRemote === undefined) builder.scheduleUnindexedRecheck();
       failed.add(key);
-      return [{ ...hit, fields: index.filterKnownFields(hit.fields) }];
+      return [{ ...hit, fields: index.withOmittedFields(index.filterKnownFields(hit.fields)) }];
     }
   };
   const all = mergeHits(

@@ -209,11 +209,12 @@ export class Planner {
     );
     const omitsMatches = (list: CompositeIndex): boolean =>
       this.#index?.sparseIndexNames.has(compositeIndexName(list)) === true &&
-      (fixed[list[0] ?? ''] ?? null) === null;
+      (fixed[list[0] ?? ''] ?? null) === null &&
+      range?.field !== list[0];
     if (lists.length > 0 && lists.every(omitsMatches))
       throw invalidQueryError(
         `where.${lists[0]?.[0]}`,
-        'must be an exact value other than null or undefined',
+        'must be a range, or a value other than null or undefined',
         'only those are indexed',
       );
     const plans = lists

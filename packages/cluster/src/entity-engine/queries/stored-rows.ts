@@ -120,7 +120,7 @@ export class StoredRows {
       fields: [index.stampFieldName],
       behindMax: staleRowsMax + 1,
     };
-    return index.sparseIndexNames.has(list) ? { ...range, isSparse: true } : range;
+    return index.isSparse(list) ? { ...range, isSparse: true } : range;
   }
 
   /** Resolves with up to `limit` keys whose rows lack a list or a field, or come from another index definition. */

@@ -6,11 +6,7 @@ import { type RemindersByName, expiryReminder, type StoredReminder } from './rem
 
 export const farFutureMs: number = Number.MAX_SAFE_INTEGER;
 
-export function summarizeReminders(
-  reminders: RemindersByName,
-  { shard, notes }: Pick<Wake, 'shard' | 'notes'>,
-  nowMs: number,
-): Wake {
+export function summarizeReminders(reminders: RemindersByName, nowMs: number): Omit<Wake, 'shard' | 'notes'> {
   let [dueMs, setMs, count, failed] = [farFutureMs, -farFutureMs, 0, 0];
   for (const [name, reminder] of reminders) {
     dueMs = Math.min(dueMs, Math.floor(nextSendMs(reminder.course) ?? farFutureMs));
@@ -18,7 +14,7 @@ export function summarizeReminders(
     if (name !== expiryReminder.name) count += 1;
     if (hasFailed(reminder.course)) failed += 1;
   }
-  return { shard, dueMs, setMs, count, failed, notes };
+  return { dueMs, setMs, count, failed };
 }
 
 /**

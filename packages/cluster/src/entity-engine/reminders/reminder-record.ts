@@ -18,7 +18,7 @@ import {
   reminderLimitError,
   spaceFractionPerReminderMax,
 } from './reminder.ts';
-import { summarizeReminders } from './due-summary.ts';
+import type { ReminderNotes } from './reminder-notes.ts';
 
 /** The result of loading an entity's key, which makes this node its owner in the store. */
 export interface ClaimedState {
@@ -35,8 +35,7 @@ export interface ReminderStorage {
   /** Takes ownership of the entity in the store, without activating it. */
   claim(entity: EntityLocation): Promise<ClaimedState>;
   read(id: string): Promise<StateTimes | undefined>;
-  encode(notes: unknown): Uint8Array;
-  decode(notes: Uint8Array): unknown;
+  readonly notes: ReminderNotes;
 }
 
 /** The object that manages the reminder records of an entity type, and is notified of their changes. */
@@ -159,7 +158,7 @@ export class ReminderRecord implements EntityLocation {
     // exceeded the limit would fail the whole batch.
     if (
       last !== undefined &&
-      this.#storedBytes + last.bytes + bytes <= this.#maxBytes * spaceFractionPerReminderMax
+      countedBytesOf(this.#storedSnapshot.reminders) + last.bytes + bytes <= this.#maxBytes * spaceFractionPerReminderMax
     ) {
       last.bytes += bytes;
       last.changes.push(change);
@@ -229,10 +228,6 @@ export class ReminderRecord implements EntityLocation {
     return this.#host.store.valueMaxBytes * remindersMaxFraction;
   }
 
-  get #storedBytes(): number {
-    return this.#storedSnapshot.wake?.notes.length ?? 0;
-  }
-
   async #writeSeparately(changes: readonly ReminderChange[]): Promise<void> {
     const { store, runtime } = this.#host;
     if (this.#claimEpoch === undefined) {
@@ -282,9 +277,8 @@ export class ReminderRecord implements EntityLocation {
     if (reminders.size === 0) return before && { revision: revision + 1, reminders, wake: undefined };
     if (isDeepStrictEqual(reminders, this.#storedSnapshot.reminders)) return undefined;
     const { store, runtime } = this.#host;
-    const notes = store.encode([...reminders]);
+    const wake = store.notes.encode(reminders, this.shard.number, runtime.wallMs());
     if (changes.some(({ set }) => set !== undefined)) this.#requireSpace(changes, reminders);
-    const wake = summarizeReminders(reminders, { shard: this.shard.number, notes }, runtime.wallMs());
     return { revision: revision + 1, reminders, wake };
   }
 
@@ -298,8 +292,7 @@ export class ReminderRecord implements EntityLocation {
     for (const { set } of changes)
       if (set !== undefined && set.bytes > oneMaxBytes)
         throw reminderLimitError('The reminder is too large', set.bytes, oneMaxBytes);
-    let total = 0;
-    for (const { bytes } of reminders.values()) total += bytes;
+    const total = countedBytesOf(reminders);
     if (total > maxBytes) throw reminderLimitError('The entity has too many reminders', total, maxBytes);
   }
 
@@ -333,6 +326,12 @@ export class ReminderRecord implements EntityLocation {
   }
 }
 
+function countedBytesOf(reminders: RemindersByName): number {
+  let total = 0;
+  for (const { bytes } of reminders.values()) total += bytes;
+  return total;
+}
+
 /**
  * Returns the changes that overwrite a reminder: a removal, and then a set. Without the removal, a recurring
  * reminder would keep its old schedule state.
@@ -348,11 +347,11 @@ const createReplacementChanges = (
 
 export function decodeReminders(
   { revision, wake }: StateTimes,
-  store: Pick<ReminderStorage, 'decode'>,
+  store: Pick<ReminderStorage, 'notes'>,
 ): ReminderSnapshot {
   if (wake === undefined) return { ...emptySnapshot, revision };
   try {
-    return { revision, wake, reminders: new Map(store.decode(wake.notes) as RemindersByName) };
+    return { revision, wake, reminders: store.notes.decode(wake) };
   } catch (error) {
     return { ...emptySnapshot, revision, wake, fault: { error } };
   }

@@ -14,7 +14,6 @@ import { cleanupMessage } from '../../entity-engine/collections/item-cleanup.ts'
 import { ItemNames, requireItemKey } from '../../entity-engine/collections/item-names.ts';
 import { encodeOutboxMarker, type HandledMessage } from '../../entity-engine/persistence/outbox-marker.ts';
 import { StoredParts } from '../../entity-engine/persistence/stored-parts.ts';
-import { summarizeReminders } from '../../entity-engine/reminders/due-summary.ts';
 import { type RemindersByName, type StoredReminder } from '../../entity-engine/reminders/reminder.ts';
 import {
   type EntityRecord,
@@ -67,7 +66,10 @@ export class EntityEncoder {
     const { version = 1, keys = [] } = part;
     // A part that older application versions can read must end with the marker that says so.
     const at = keys.at(-1)?.startsWith('$since ') === true ? keys.length - 1 : keys.length;
-    const entry = [codec.importValue(part), ...keys.toSpliced(at, 0, ...markers)] as const;
+    const value = codec.importValue(part);
+    // The export of a type that no node has hosted has the stored form.
+    const form = root === 'payload' ? undefined : typeStore.codecs?.[root];
+    const entry = [form ? form.encode(form.decode(value)) : value, ...keys.toSpliced(at, 0, ...markers)] as const;
     return withVersion({ version, bytes: typeStore.payloadFormat.encodeEntry(root, entry) });
   }
 
@@ -105,11 +107,11 @@ export class EntityEncoder {
   }
 
   /** Returns undefined if the application can't compute the row. A query then reports that, as it did in the source. */
-  rowOf(parts: StateParts): IndexRow | undefined {
+  rowOf(parts: StateParts): IndexRow | 'unlisted' | undefined {
     const { index } = this.#type.config;
     try {
       const decoded = index && this.#replay(parts);
-      return decoded && index?.rowOf(this.#id, index.fieldsOf(decoded.state));
+      return decoded && index?.rowToStore(this.#id, index.fieldsOf(decoded.state));
     } catch {
       return undefined;
     }
@@ -134,11 +136,8 @@ export class EntityEncoder {
     if (reminders.size === 0 && before?.wake === undefined) return undefined;
     const revision = (before?.revision ?? 0) + 1;
     if (reminders.size === 0) return { revision };
-    const notes = typeStore.payloadFormat.encodePayload([...reminders]);
-    return {
-      revision,
-      wake: summarizeReminders(reminders, { shard: shardOf(this.#id, shards), notes }, runtime.wallMs()),
-    };
+    const wake = typeStore.reminderNotes.encode(reminders, shardOf(this.#id, shards), runtime.wallMs());
+    return { revision, wake };
   }
 
   /** Returns the size that the parts count towards the store's limit. */

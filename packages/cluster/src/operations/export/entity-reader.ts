@@ -114,8 +114,8 @@ export class EntityReader {
     return [
       formatLine({
         ...base,
-        state: value && this.#exportPart(value),
-        events: events.length === 0 ? undefined : events.map((event) => this.#exportPart(event)),
+        state: value && this.#exportPart('state', value),
+        events: events.length === 0 ? undefined : events.map((event) => this.#exportPart('event', event)),
         reminders: exported,
         items: generation === undefined ? undefined : { appended, keys },
       }),
@@ -126,9 +126,8 @@ export class EntityReader {
     { value, events, times }: StoredState,
     listed: RemindersByName | undefined,
   ): readonly object[] {
-    const { payloadFormat } = this.#type.typeStore;
-    const own =
-      times?.wake === undefined ? [] : (payloadFormat.decodeEvent(times.wake.notes) as RemindersByName);
+    const { payloadFormat, reminderNotes } = this.#type.typeStore;
+    const own = times?.wake === undefined ? [] : reminderNotes.decode(times.wake);
     const tombstone =
       listed && value && events.length === 0 ? payloadFormat.decodeTombstone(value) : undefined;
     return [...new Map([...own, ...(listed ?? [])])]
@@ -136,15 +135,16 @@ export class EntityReader {
       .map(([name, reminder]) => ({ name, ...reminder }));
   }
 
-  #exportPart(stored: Uint8Array): ExportedPart {
+  #exportPart(root: 'state' | 'event' | 'payload', stored: Uint8Array): ExportedPart {
     const { typeStore, codec } = this.#type;
     const [content, ...strings] = typeStore.payloadFormat.decodeEntry(stored);
     const keys = strings.filter(
       (text) => !text.startsWith(outboxMarkerPrefix) && !text.startsWith(writeTokenPrefix),
     );
     const { version } = readVersion(stored);
+    const form = root === 'payload' ? undefined : typeStore.codecs?.[root];
     return {
-      ...codec.exportValue(content),
+      ...codec.exportValue(form ? form.decode(content) : content),
       version: version === 1 ? undefined : version,
       keys: keys.length === 0 ? undefined : keys,
     };
@@ -171,7 +171,7 @@ export class EntityReader {
       if (last === undefined) return;
       yield this.#decode(id, () =>
         events.map(({ event, recordedMs }) =>
-          formatLine({ record: 'event', type, id, recordedMs, ...this.#exportPart(event) }),
+          formatLine({ record: 'event', type, id, recordedMs, ...this.#exportPart('event', event) }),
         ),
       );
       after = last.version;
@@ -227,7 +227,7 @@ export class EntityReader {
       return formatLine({ record: 'keys', type, id, name: suffix, hashes: Buffer.from(value).toString() });
     const collection = names.collectionOf(name);
     const key = names.keyOf(collection, name);
-    return formatLine({ record: 'item', type, id, collection, key, ...this.#exportPart(value) });
+    return formatLine({ record: 'item', type, id, collection, key, ...this.#exportPart('payload', value) });
   }
 
   #decode<T>(id: string, decode: () => T): T {

@@ -11,7 +11,6 @@ import {
 } from '../../entity-engine/reminders/reminder-message.ts';
 import {
   expiryReminder,
-  type RemindersByName,
   type StoredReminder,
 } from '../../entity-engine/reminders/reminder.ts';
 import type { StoredType } from './stored-type.ts';
@@ -31,8 +30,7 @@ export interface CheckedReminder {
 export function checkReminders({ config, typeStore }: StoredType, { times }: StoredState): CheckedReminder[] {
   if (times?.wake === undefined) return [];
   const { protocol } = config.actor;
-  const reminders = typeStore.payloadFormat.decodeEvent(times.wake.notes) as RemindersByName;
-  return [...reminders]
+  return [...typeStore.reminderNotes.decode(times.wake)]
     .filter(([name]) => name !== expiryReminder.name)
     .map(([name, reminder]) => {
       const { message, course, next } = reminder;
