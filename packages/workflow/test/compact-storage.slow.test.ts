@@ -7,7 +7,8 @@ import { day, ids, Job, World } from './world.ts';
 const job = workflow(Job, async (run, input) => {
   const first = await run.step('work', () => 1);
   if (input === 'waits') await run.until('note');
-  if (input === 'limited') await run.step('slow', () => new Promise(() => {}), { limit: { name: 'one', atOnce: 1 } });
+  if (input === 'limited')
+    await run.step('slow', () => new Promise(() => {}), { limit: { name: 'one', atOnce: 1 } });
   return first;
 });
 

@@ -5,10 +5,6 @@ import type { StoredReminder } from '../../src/entity-engine/reminders/reminder.
 test('a retry that was scheduled by a clock that was ahead stays marked for correction after a later write', () => {
   const dayMs = 86_400_000;
   const reminder = { course: { dueMs: 0, failures: 2, againMs: dayMs + 10_000 } } as StoredReminder;
-  const wake = summarizeReminders(
-    new Map([['ring', reminder]]),
-    { shard: 0, notes: new Uint8Array() },
-    1_000,
-  );
+  const wake = summarizeReminders(new Map([['ring', reminder]]), 1_000);
   expect(wake.setMs).toBe(farFutureMs);
 });

@@ -5,6 +5,7 @@ import { ActorError, memoryStateStore, message, protocol, type ReminderTime, tel
 import { Simulation } from '@actor/core/testkit';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
+import { ReminderNotes } from '../../src/entity-engine/reminders/reminder-notes.ts';
 import { Reminders } from '../../src/entity-engine/reminders/reminders.ts';
 import type { ShardSet } from '../../src/entity-engine/shards/shard-set.ts';
 import { ownedShards } from '../shards/owned-shards.ts';
@@ -34,8 +35,7 @@ beforeEach(async () => {
     store: {
       type: 'bell',
       valueMaxBytes,
-      encode: serialize,
-      decode: deserialize,
+      notes: new ReminderNotes({ encodePayload: serialize, decodeEvent: deserialize }, () => false),
       index: { ...index, due: (query) => ((queries += 1), index.due(query)) },
       claim: async ({ id }) => ({ epoch: 1, times: (await store.load(`bell/${id}`, 1)).times }),
       read: async (id) => (await store.read(`bell/${id}`)).times,

@@ -4,6 +4,7 @@ import { memoryStateStore, message, protocol, type ReminderTime, tell } from '@a
 import { Simulation } from '@actor/core/testkit';
 import { expect, test } from 'vitest';
 import type { Delivery } from '../../src/entity-engine/reminders/delivery.ts';
+import { ReminderNotes } from '../../src/entity-engine/reminders/reminder-notes.ts';
 import { Reminders } from '../../src/entity-engine/reminders/reminders.ts';
 import { ownedShards } from '../shards/owned-shards.ts';
 import { expiryWithoutPeers, typeContext } from '../type-context.ts';
@@ -21,8 +22,7 @@ async function setUp() {
       type: 'bell',
       index: store.index,
       valueMaxBytes: store.valueMaxBytes,
-      encode: serialize,
-      decode: deserialize,
+      notes: new ReminderNotes({ encodePayload: serialize, decodeEvent: deserialize }, () => false),
       claim: async ({ id }) => ({ epoch: 1, times: (await store.load(`bell/${id}`, 1)).times }),
       read: async (id) => (await store.read(`bell/${id}`)).times,
     },

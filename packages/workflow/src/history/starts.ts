@@ -64,8 +64,13 @@ export interface StartCallLog {
  */
 export const deletedRunStepMarker = 'deleted';
 
-export const isTombstoneRow = ({ state, step }: { readonly state?: unknown; readonly step?: unknown }): boolean =>
-  state === 'new' && step === deletedRunStepMarker;
+export const isTombstoneRow = ({
+  state,
+  step,
+}: {
+  readonly state?: unknown;
+  readonly step?: unknown;
+}): boolean => state === 'new' && step === deletedRunStepMarker;
 
 /**
  * A safety margin for how long a retry can still arrive. It covers requests in flight and clock skew between

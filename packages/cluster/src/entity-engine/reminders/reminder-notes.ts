@@ -30,11 +30,13 @@ const notesForm = list(
 /** The times in the compact form count from the due time. */
 const baseOf = ({ dueMs }: Pick<Wake, 'dueMs'>): number => Math.max(0, dueMs);
 
+type PayloadFormat = Pick<StateFormat, 'encodePayload' | 'decodeEvent'>;
+
 export class ReminderNotes {
-  readonly #format: StateFormat;
+  readonly #format: PayloadFormat;
   readonly #isCompact: () => boolean;
 
-  constructor(format: StateFormat, isCompact: () => boolean) {
+  constructor(format: PayloadFormat, isCompact: () => boolean) {
     this.#format = format;
     this.#isCompact = isCompact;
   }

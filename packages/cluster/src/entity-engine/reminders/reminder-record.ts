@@ -158,7 +158,8 @@ export class ReminderRecord implements EntityLocation {
     // exceeded the limit would fail the whole batch.
     if (
       last !== undefined &&
-      countedBytesOf(this.#storedSnapshot.reminders) + last.bytes + bytes <= this.#maxBytes * spaceFractionPerReminderMax
+      countedBytesOf(this.#storedSnapshot.reminders) + last.bytes + bytes <=
+        this.#maxBytes * spaceFractionPerReminderMax
     ) {
       last.bytes += bytes;
       last.changes.push(change);

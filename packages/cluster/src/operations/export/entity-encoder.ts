@@ -69,7 +69,10 @@ export class EntityEncoder {
     const value = codec.importValue(part);
     // The export of a type that no node has hosted has the stored form.
     const form = root === 'payload' ? undefined : typeStore.codecs?.[root];
-    const entry = [form ? form.encode(form.decode(value)) : value, ...keys.toSpliced(at, 0, ...markers)] as const;
+    const entry = [
+      form ? form.encode(form.decode(value)) : value,
+      ...keys.toSpliced(at, 0, ...markers),
+    ] as const;
     return withVersion({ version, bytes: typeStore.payloadFormat.encodeEntry(root, entry) });
   }
 

@@ -9,10 +9,7 @@ import {
   toStoredMessage,
   whyUndeliverable,
 } from '../../entity-engine/reminders/reminder-message.ts';
-import {
-  expiryReminder,
-  type StoredReminder,
-} from '../../entity-engine/reminders/reminder.ts';
+import { expiryReminder, type StoredReminder } from '../../entity-engine/reminders/reminder.ts';
 import type { StoredType } from './stored-type.ts';
 
 /** A stored reminder of an entity. @experimental */
