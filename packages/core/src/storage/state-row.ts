@@ -82,6 +82,15 @@ export function kindOfKey(key: string): string | undefined {
   return end < 0 ? undefined : key.slice(0, end);
 }
 
+/**
+ * Returns a text that the keys of the jobs that were enqueued in the same half minute share, or undefined for any other
+ * key. A store that hashes keys may keep such keys together, so that their writes change few pages. Stores persist the
+ * result, so the rule can't change. Only a cluster of version 9 generates these ids.
+ */
+export function periodOfKey(key: string): string | undefined {
+  return key.endsWith('~q') ? /^[^/]*\/[\da-v]{6}(?=[\da-v]{19}~q$)/.exec(key)?.[0] : undefined;
+}
+
 function encodeValue(value: IndexValue): StoredValue {
   if (typeof value === 'object' && value !== null) return [value.getTime()];
   return Object.is(value, -0) ? [] : value;

@@ -6,7 +6,7 @@
 import { Buffer } from 'node:buffer';
 import { hash } from 'node:crypto';
 
-import { isRowStamp } from '@actor/core/plugin';
+import { isRowStamp, periodOfKey } from '@actor/core/plugin';
 
 import { textArrayLiteral } from '../connection/array-parameters.ts';
 
@@ -57,6 +57,7 @@ interface FieldJsonPrefixes {
 export class IndexNames {
   readonly clusterName: string;
   readonly #entityTypePrefixes = new Map<string, Buffer>();
+  readonly #periodPrefixes = new Map<string, string>();
   readonly #rowShapes = new Map<string, IndexRowShape>();
   readonly #inlineShapes = new Map<string, InlineShape>();
 
@@ -64,14 +65,18 @@ export class IndexNames {
     this.clusterName = clusterName;
   }
 
-  /** Returns the row id for any key, including one that is not valid Unicode or is too long to index. */
+  /**
+   * Returns the row id for any key, including one that is not valid Unicode or is too long to index. Jobs of the same
+   * period get adjacent ids, because the first change of a page after a checkpoint logs the whole page.
+   */
   rowIdForKey(key: string): Buffer {
     // Hashing to a string and converting it is twice as fast as hashing directly to a Buffer, which allocates
     // memory outside the heap.
-    return Buffer.from(
-      hash('sha256', Buffer.from(`${this.clusterName}\0${key}`, 'utf16le'), 'binary'),
-      'binary',
-    );
+    const id = hash('sha256', Buffer.from(`${this.clusterName}\0${key}`, 'utf16le'), 'binary');
+    const period = periodOfKey(key);
+    if (period === undefined) return Buffer.from(id, 'binary');
+    const prefix = getOrCompute(this.#periodPrefixes, period, () => hashOf(period).toString('binary', 0, 4));
+    return Buffer.from(prefix + id.slice(0, 15), 'binary');
   }
 
   /** Returns the hash that prefixes all binary keys of an entity type. */
