@@ -1,28 +1,17 @@
 // Takes node processes from the latest release to the current code, back, and forward again, and then upgrades the cluster.
 // The release is refused from then on. Clients call all the time, and no call may fail.
 
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, describe, expect, test, type TestContext } from 'vitest';
+import { describe, expect, test, type TestContext } from 'vitest';
 import { hasPostgres } from '../../../packages/postgres/test/server.int.ts';
 import { freePorts } from '../../testing/free-port.mjs';
-import { bundle } from '../bundle.mjs';
 import type { ObservedArchive } from '../data/archive/app.ts';
 import { readFixture } from '../data/fixture.ts';
-import { unpack } from '../programs.mjs';
 import { prepareCopies, restore } from './data-copy.ts';
 import { allKinds, basicKinds, Clients } from './deploy/clients.ts';
 import { nodeNames, Processes } from './deploy/processes.int.ts';
-import { bundleLoader, withBundledImports } from './released-imports.ts';
+import { preparePrograms } from './deploy/programs.int.ts';
 
-const folder = unpack({ 'bundle.js': `${bundleLoader}\nexport default bundle;` });
-const programs = { current: join(folder, 'current.js'), released: join(folder, 'released.js') };
-beforeAll(async () => {
-  await bundle(fileURLToPath(new URL('deploy/node.ts', import.meta.url)), programs.current);
-  writeFileSync(programs.released, withBundledImports(readFileSync(programs.current, 'utf8')));
-});
-afterAll(() => rmSync(folder, { recursive: true }));
+const programs = preparePrograms(new URL('deploy/node.ts', import.meta.url));
 prepareCopies();
 
 async function deployAndUpgrade(

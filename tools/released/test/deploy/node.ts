@@ -1,34 +1,11 @@
 // The node process of `deploy.nightly.int.test.ts`. It runs on the latest release or on the current packages, and can open
 // the data of the application `archive`.
 
-import { ClusterManager, replicatedState, defineApp } from '@actor/cluster';
-import {
-  ask,
-  collection,
-  durable,
-  type Logger,
-  message,
-  protocol,
-  reliable,
-  silentLogger,
-  systemRuntime,
-  tell,
-} from '@actor/core';
-import { postgres } from '@actor/postgres';
-import { fileStorage, raft } from '@actor/raft';
-import { tcp } from '@actor/transport-tcp';
+import { defineApp } from '@actor/cluster';
+import { ask, collection, durable, message, protocol, reliable, tell } from '@actor/core';
 import { workflow, workflows } from '@actor/workflow';
 import { hostRegisters } from '../../data/archive/entities.ts';
-
-export interface NodeConfig {
-  readonly nodeName: string;
-  readonly port: number;
-  readonly ports: readonly number[];
-  readonly consensus: 'raft' | 'postgres';
-  /** The data directory of this node, or the connection string. */
-  readonly location: string;
-  readonly clockOffsetMs: number;
-}
+import { cluster, serveRequests, store } from './member.ts';
 
 /** How many calls of each kind have taken effect on an account. */
 export interface Counts {
@@ -39,10 +16,6 @@ export interface Counts {
   notes: number;
   orders: number;
 }
-
-const { nodeName, port, ports, consensus, location, clockOffsetMs } = JSON.parse(
-  process.argv[2] ?? '',
-) as NodeConfig;
 
 const Notes = collection<number>('notes');
 const Account = protocol('deployed-account', {
@@ -69,37 +42,6 @@ const account = durable(Account, {
 });
 const Order = protocol('deployed-order', { run: ask<string, number>() });
 
-const logger: Logger = {
-  ...silentLogger,
-  error: (fields: object | string, text?: string) => console.error(nodeName, text, JSON.stringify(fields)),
-  child: () => logger,
-};
-const db = consensus === 'postgres' ? postgres({ connectionString: location, connectionsMax: 4 }) : undefined;
-const cluster = new ClusterManager({
-  clusterName: 'bank',
-  nodeName,
-  host: '127.0.0.1',
-  port,
-  logger,
-  transport: tcp({ insecure: true }),
-  runtime: { ...systemRuntime(), wallMs: () => Date.now() + clockOffsetMs, machine: `machine-${nodeName}` },
-  // No node fails in this test, and a slow one must not be taken for a failed one.
-  leaseMs: 20_000,
-  leaderTimeoutMs: 60_000,
-  stallTimeoutMs: 60_000,
-  ...(db === undefined
-    ? {
-        joinAddresses: ports.map((other) => `127.0.0.1:${other}`),
-        bootstrapExpect: ports.length,
-        consensus: raft({
-          storage: fileStorage({ dir: location, segmentBytes: 4_194_304 }),
-          snapshotAfterBytes: 100_000,
-          keepEntries: 10,
-        }),
-      }
-    : { consensus: db.consensus, discovery: db.discovery }),
-});
-
 const app = defineApp({ edition: 2027 }, (host) => {
   const accounts = host.entities(account, { shards: 6, deduplicateForMs: 3_600_000 });
   const order = workflow(
@@ -113,7 +55,7 @@ const app = defineApp({ edition: 2027 }, (host) => {
   const { registers } = hostRegisters(host, { version: 2, perform() {} });
   return { accounts, registers, orders: workflows(host, order, { shards: 6 }) };
 });
-const { accounts, registers, orders } = app(cluster, { store: db?.state ?? replicatedState() });
+const { accounts, registers, orders } = app(cluster, { store });
 
 /** The call of a client, with the number of such calls that the client has made, including this one. */
 interface Call {
@@ -138,26 +80,7 @@ const handlers = {
   },
   read: (id: string) => accounts.get(id).ask.read(undefined, timeout),
   register: (id: string) => registers.get(id).ask.read(undefined, timeout),
-  upgrade: () => cluster.upgrade(timeout),
-  health: async () => cluster.health(),
-  shards: async () => cluster.inspect().shards.reduce((sum, { owned }) => sum + owned, 0),
-  stop: () => cluster.stop({ deadlineMs: 60_000 }),
 };
 export type RequestName = keyof typeof handlers;
 
-function respond(id: number, result: Promise<unknown>): void {
-  result.then(
-    (value) => process.send?.({ id, value }),
-    (error: unknown) => process.send?.({ id, error: String(error) }),
-  );
-}
-
-process.on('disconnect', () => process.exit());
-process.on('message', ({ id, what, about }: { id: number; what: RequestName; about: never }) =>
-  respond(id, handlers[what](about)),
-);
-respond(-1, Promise.resolve());
-respond(
-  0,
-  cluster.start().then(() => process.pid),
-);
+serveRequests(handlers);

@@ -4,11 +4,13 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { join } from 'node:path';
 import type { Health } from '@actor/cluster';
 import { expect, vi } from 'vitest';
-import type { NodeConfig, RequestName } from './node.ts';
+import type { NodeConfig } from './member.ts';
 
 export const nodeNames = ['a', 'b', 'c'] as const;
 type NodeName = (typeof nodeNames)[number];
 const patiently = { timeout: 180_000, interval: 250 };
+
+class ExitError extends Error {}
 
 interface Response {
   readonly id: number;
@@ -32,7 +34,7 @@ class NodeProcess {
     this.started = this.#response(0);
   }
 
-  ask<T>(what: RequestName, about?: unknown): Promise<T> {
+  ask<T>(what: string, about?: unknown): Promise<T> {
     const id = (this.#requests += 1);
     this.#child.send({ id, what, about }, () => {});
     return this.#response(id) as Promise<T>;
@@ -46,7 +48,7 @@ class NodeProcess {
   async #response(id: number): Promise<unknown> {
     const { value, error } = await Promise.race([
       new Promise<Response>((resolve) => this.#waiting.set(id, resolve)),
-      this.#exited.then((): Response => ({ id, error: 'The process has exited.' })),
+      this.#exited.then(() => Promise.reject(new ExitError('The process has exited.'))),
     ]);
     this.#waiting.delete(id);
     if (error !== undefined) throw new Error(error);
@@ -65,11 +67,19 @@ export class Processes {
     this.#config = config;
   }
 
-  ask(name: RequestName, input?: unknown): Promise<unknown> {
+  ask(name: string, input?: unknown): Promise<unknown> {
     const [node, calls] = [...this.#serving][(this.#turn += 1) % this.#serving.size] ?? expect.unreachable();
     const call = node.ask<unknown>(name, input).finally(() => calls.delete(call));
     calls.add(call);
     return call;
+  }
+
+  /** Repeats the request on another node if its node is killed. It never repeats a request that a node has failed. */
+  askThroughCrash(name: string, input?: unknown): Promise<unknown> {
+    return this.ask(name, input).catch((error: unknown) => {
+      if (error instanceof ExitError) return this.ask(name, input);
+      throw error;
+    });
   }
 
   /** Resolves when the node is ready and has shards, so that its version takes part. */
@@ -108,6 +118,12 @@ export class Processes {
     this.#serving.delete(node);
     await Promise.allSettled(calls);
     await node.ask('stop');
+    await node.end();
+  }
+
+  async kill(nodeName: NodeName): Promise<void> {
+    const node = this.#nodes.get(nodeName) ?? expect.unreachable();
+    this.#serving.delete(node);
     await node.end();
   }
 
