@@ -6,12 +6,22 @@ import type { PreparedWorkload } from './workload.ts';
 /** A directory inside the checkout. The system's temp directory may be in memory, where fsync is free. */
 export const cacheDir = fileURLToPath(new URL('../node_modules/.cache/', import.meta.url));
 
+async function makeDataDir(): Promise<string> {
+  await mkdir(cacheDir, { recursive: true });
+  return mkdtemp(`${cacheDir}bench-`);
+}
+
+/** Runs `work` with its own directory, which is deleted afterwards. */
+export async function inDataDir<T>(work: (dir: string) => Promise<T>): Promise<T> {
+  const dir = await makeDataDir();
+  return work(dir).finally(() => rm(dir, { recursive: true }));
+}
+
 /** Sets up a benchmark with its own directory, which is deleted when the benchmark stops. */
 export async function withDataDir(
   enter: (dir: string) => Promise<PreparedWorkload>,
 ): Promise<PreparedWorkload> {
-  await mkdir(cacheDir, { recursive: true });
-  const dir = await mkdtemp(`${cacheDir}bench-`);
+  const dir = await makeDataDir();
   const entry = await enter(dir);
   return {
     ...entry,

@@ -16,3 +16,11 @@ export async function pollUntil(what: string, isMet: () => boolean | Promise<boo
     await pause(Math.min(intervalMaxMs, waitedMs / 20));
   }
 }
+
+/** Resolves once a counter has grown by at most `slack` within `quietMs`. */
+export const untilQuiet = (count: () => number, quietMs: number, slack: number): Promise<void> =>
+  pollUntil('the background work to end', async () => {
+    const before = count();
+    await pause(quietMs);
+    return count() <= before + slack;
+  });

@@ -92,11 +92,15 @@ export async function measureCalls<Answer>(
   };
 }
 
-/** Runs `work` for each index below `count`, 1,000 at a time. */
-export async function inParallel(count: number, work: (at: number) => Promise<unknown>): Promise<void> {
+/** Runs `work` for each index below `count`, `atOnce` at a time. */
+export async function inParallel(
+  count: number,
+  work: (at: number) => Promise<unknown>,
+  atOnce = 1_000,
+): Promise<void> {
   let next = 0;
   const worker = async (): Promise<void> => {
     while (next < count) await work(next++);
   };
-  await Promise.all(Array.from({ length: Math.min(count, 1_000) }, worker));
+  await Promise.all(Array.from({ length: Math.min(count, atOnce) }, worker));
 }

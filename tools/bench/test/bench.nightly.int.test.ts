@@ -156,6 +156,29 @@ test.skipIf(!hasPostgres)(
   timeoutMs,
 );
 
+test.skipIf(!hasPostgres)(
+  'the features benchmark prints the costs of each feature on both stores, with the widest gap first',
+  () => {
+    const printed = run(process.execPath, 'dist/cli.js', 'features', '--quick');
+    const rows = printed.split('\n').filter((line) => /( +[\d.,]+; [\d.,]+ \|){5}$/.test(line));
+    expect(rows).toHaveLength(26);
+    const gaps = rows.map((row) => Math.max(...(row.split('|')[4] ?? '').split(';').map(Number)));
+    expect(gaps).toEqual(gaps.toSorted((a, b) => b - a));
+  },
+  timeoutMs,
+);
+
+test.skipIf(!hasPostgres)(
+  'the counts benchmark prints WAL, stored bytes and statements',
+  () => {
+    const printed = run(process.execPath, 'dist/cli.js', 'counts', '--quick');
+    expect(printed).toMatch(/\| a job with a random id( +\| +[1-9][\d,]*){4} \|/);
+    expect(printed).toMatch(/\| an ask with your key +\| +Raft on disk( +\| +[1-9][\d,]*){3} \|/);
+    expect(printed).toMatch(/\| a start with 20 types +\| +[1-9][\d,]* \|/);
+  },
+  timeoutMs,
+);
+
 test(
   'no client message is lost or duplicated during a rolling restart',
   () => {

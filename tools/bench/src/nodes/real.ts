@@ -8,19 +8,8 @@ import { tcp } from '@actor/transport-tcp';
 import pg from 'pg';
 import { cacheDir } from '../on-disk.ts';
 import { Server } from '../postgres/server.ts';
+import { sent } from '../postgres/statements.ts';
 import type { World } from './measure.ts';
-
-const database = { statements: 0, rows: 0 };
-const query = Reflect.get(pg.Client.prototype, 'query') as (...given: unknown[]) => unknown;
-Reflect.set(pg.Client.prototype, 'query', function (this: pg.Client, ...given: unknown[]) {
-  database.statements += 1;
-  const result = query.apply(this, given);
-  Promise.resolve(result as Partial<pg.QueryResult> | undefined).then(
-    (reply) => (database.rows += reply?.rows?.length ?? 0),
-    () => {},
-  );
-  return result;
-});
 
 async function queryOnce({ connectionString }: Server, text: string): Promise<number> {
   const client = new pg.Client({ connectionString });
@@ -49,7 +38,7 @@ export async function realWorld(): Promise<World> {
       return { config: { host: '127.0.0.1', port: 0, transport, consensus, discovery }, store: state };
     },
     counts: () => ({
-      ...database,
+      ...sent,
       tcpBytes: sockets.reduce((sum, socket) => sum + socket.bytesRead + socket.bytesWritten, 0),
     }),
     countConnections: () =>

@@ -43,4 +43,8 @@ export class Database {
     await this.#client.end();
     await this.#server.stop();
   }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
+  }
 }

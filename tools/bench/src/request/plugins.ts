@@ -4,12 +4,13 @@ import { type ClusterConfig, replicatedState } from '@actor/cluster';
 import type { StateStoreFactory } from '@actor/core';
 import type { FileSystem } from '@actor/core/plugin';
 import { systemFiles } from '@actor/core/plugin';
+import type { PostgresOptions } from '@actor/postgres';
 import type { ServerOptions } from './contender.ts';
 
 export type PluginOptions = Pick<
   ServerOptions,
   'kind' | 'self' | 'clusterPorts' | 'dir' | 'connectionString'
->;
+> & { readonly postgres?: Pick<PostgresOptions, 'connectionsMax' | 'schema'> };
 
 interface Plugins {
   readonly config: Omit<ClusterConfig, 'clusterName' | 'nodeName'>;
@@ -37,7 +38,7 @@ function observedFiles(onWalWrite: (bytes: number) => void): FileSystem {
 }
 
 export async function loadPlugins(
-  { kind, self, clusterPorts, dir, connectionString }: PluginOptions,
+  { kind, self, clusterPorts, dir, connectionString, postgres }: PluginOptions,
   onWalWrite: (bytes: number) => void,
 ): Promise<Plugins> {
   if (kind === 'lmdb') {
@@ -53,7 +54,7 @@ export async function loadPlugins(
     joinAddresses: clusterPorts.map((port) => `127.0.0.1:${port}`),
   };
   if (kind === 'postgres') {
-    const db = (await import('@actor/postgres')).postgres({ connectionString });
+    const db = (await import('@actor/postgres')).postgres({ ...postgres, connectionString });
     return { config: { ...network, consensus: db.consensus }, store: db.state };
   }
   const { fileStorage, raft } = await import('@actor/raft');

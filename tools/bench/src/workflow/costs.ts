@@ -10,7 +10,7 @@ export interface DatabaseServer {
 
 /** Starts to measure, and returns a function that reports the costs since then per operation. */
 export async function startCostMeter(
-  server: DatabaseServer,
+  server: Pick<DatabaseServer, 'walBytes'>,
 ): Promise<(operations: number) => Promise<Sample>> {
   // This process's time is read last here and first below, so that it excludes the other readings.
   const before = {
