@@ -2,7 +2,7 @@
 
 import { Agent as HttpAgent, request as httpRequest, type IncomingMessage } from 'node:http';
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
-import { assert } from '@actor/core/plugin';
+import { assert, readCertificates } from '@actor/core/plugin';
 import { formatAgentAddress, parseAgentAddress, type AgentAddress } from './agent-address.ts';
 import type { AgentRequest, AgentResponse, Connection } from './connection.ts';
 import { normalizeToken, type ConsulSettings } from './options.ts';
@@ -56,7 +56,7 @@ export class HttpConnection implements Connection {
     const { ca, cert, key, serverName } = this.#settings.tls ?? {};
     return new HttpsAgent({
       keepAlive: true,
-      ...(ca !== undefined && { ca: Buffer.from(ca) }),
+      ...(ca !== undefined && { ca: readCertificates(ca) }),
       ...(cert !== undefined && { cert: Buffer.from(cert) }),
       ...(key !== undefined && { key: Buffer.from(key) }),
       ...(serverName !== undefined && { servername: serverName }),

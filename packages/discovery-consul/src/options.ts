@@ -1,8 +1,8 @@
 // The options of consul(), with their defaults and validation.
 
-import { X509Certificate } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
 import {
+  certificatesRule,
   messageOf,
   type OptionRule,
   optionRules as rules,
@@ -149,14 +149,13 @@ function describeLoadFailure(load: () => unknown): string | undefined {
 
 const tlsOptions = new OptionTable<ConsulTls, keyof ConsulTls>(
   {
-    ca: { rule: pemRule, secret: true },
+    ca: { rule: certificatesRule, secret: true },
     cert: { rule: pemRule, secret: true },
     key: { rule: pemRule, secret: true },
     serverName: { rule: rules.matching(/^(?![\d.]+$)[\w.-]+$/, 'a DNS name') },
   },
   {
-    together: ({ ca, cert, key }) => ({
-      ca: ca !== undefined && describeLoadFailure(() => new X509Certificate(ca)),
+    together: ({ cert, key }) => ({
       cert: cert === undefined && key !== undefined && 'is required with key',
       key:
         cert !== undefined &&

@@ -4,6 +4,7 @@
 
 import { isIP } from 'node:net';
 import { checkServerIdentity } from 'node:tls';
+import { readCertificates } from '@actor/core/plugin';
 import grpc from '@grpc/grpc-js';
 import type { EtcdSettings } from './options.ts';
 
@@ -86,7 +87,7 @@ function createTlsCredentials({ credentials = {} }: EtcdSettings, address?: stri
     pem === undefined ? null : Buffer.from(pem as string);
   const { rootCertificate, privateKey, certChain } = credentials;
   return grpc.credentials.createSsl(
-    bytesOf(rootCertificate),
+    bytesOf(rootCertificate === undefined ? undefined : readCertificates(rootCertificate).join('')),
     bytesOf(privateKey),
     bytesOf(certChain),
     address === undefined

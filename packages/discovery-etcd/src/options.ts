@@ -1,9 +1,14 @@
 // The options of etcd(), with their defaults and validation.
 
-import { X509Certificate } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
 import { formatAddress, isActorError, parseAddress } from '@actor/core';
-import { messageOf, type OptionRule, optionRules as rules, OptionTable } from '@actor/core/plugin';
+import {
+  certificatesRule,
+  messageOf,
+  type OptionRule,
+  optionRules as rules,
+  OptionTable,
+} from '@actor/core/plugin';
 
 /** Certificates for TLS connections to etcd, each as a PEM string or bytes. */
 export interface EtcdCredentials {
@@ -150,13 +155,11 @@ const pemOptionRow = {
 };
 
 const credentialOptions = new OptionTable<EtcdCredentials, keyof EtcdCredentials>(
-  { rootCertificate: pemOptionRow, privateKey: pemOptionRow, certChain: pemOptionRow },
+  { rootCertificate: { rule: certificatesRule }, privateKey: pemOptionRow, certChain: pemOptionRow },
   {
     // Try to load the certificates during validation. An invalid certificate would otherwise surface only
     // later, as a misleading "etcd is unavailable" error.
-    together: ({ rootCertificate, privateKey: key, certChain: cert }) => ({
-      rootCertificate:
-        rootCertificate !== undefined && describeLoadFailure(() => new X509Certificate(rootCertificate)),
+    together: ({ privateKey: key, certChain: cert }) => ({
       privateKey:
         (key === undefined) === (cert === undefined)
           ? key !== undefined &&

@@ -1,3 +1,5 @@
+import { X509Certificate } from 'node:crypto';
+import { rootCertificates } from 'node:tls';
 import { describe, expect, test } from 'vitest';
 import { etcd, type EtcdOptions } from '../src/index.ts';
 import { resolveSettings } from '../src/options.ts';
@@ -75,6 +77,14 @@ describe('an invalid option is rejected with its path', () => {
     [
       'a CA certificate that is not PEM',
       { hosts: 'https://etcd:2379', credentials: { rootCertificate: 'hello' } },
+      'discovery.credentials.rootCertificate',
+    ],
+    [
+      'a CA certificate in DER, from which TLS would read nothing',
+      {
+        hosts: 'https://etcd:2379',
+        credentials: { rootCertificate: new X509Certificate(rootCertificates[0] ?? '').raw },
+      },
       'discovery.credentials.rootCertificate',
     ],
     [

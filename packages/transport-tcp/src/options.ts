@@ -2,6 +2,7 @@
 
 import type { ActorError } from '@actor/core';
 import {
+  certificatesRule,
   type Complete,
   type OptionRule,
   optionRules as rules,
@@ -147,7 +148,10 @@ const tlsOptions = new OptionTable<TlsIdentity>(
     key: { rule: stringOrBytesRule, required: true },
     ca: {
       rule: (value, show) =>
-        (Array.isArray(value) ? rules.listOf(stringOrBytesRule) : stringOrBytesRule)(value, show),
+        (Array.isArray(value) && value.length > 0 ? rules.listOf(certificatesRule) : certificatesRule)(
+          value,
+          show,
+        ),
       required: true,
     },
   },

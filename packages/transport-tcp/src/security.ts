@@ -12,7 +12,7 @@ import {
   type TlsOptions,
 } from 'node:tls';
 import { ActorError, formatAddress, type NodeAddress } from '@actor/core';
-import type { PeerIdentity } from '@actor/core/plugin';
+import { type PeerIdentity, readCertificates } from '@actor/core/plugin';
 
 /**
  * A node's TLS identity in PEM format. Each certificate must have the SAN URI
@@ -123,7 +123,7 @@ export function certificateSecurity(identity: TlsIdentity, clusterName: string):
     ...tls13,
     cert: asPem(identity.cert),
     key: asPem(identity.key),
-    ca: [identity.ca].flat().map(asPem),
+    ca: [identity.ca].flat().flatMap(readCertificates),
     rejectUnauthorized: true,
   };
   // Create the TLS context once instead of on every dial. This also reports an invalid certificate as a

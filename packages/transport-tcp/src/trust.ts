@@ -3,7 +3,7 @@
 /* oxlint-disable no-restricted-globals -- dates are values here, and no clock is read */
 
 import { X509Certificate } from 'node:crypto';
-import { lineEndVariants, type TransportContext } from '@actor/core/plugin';
+import { lineEndVariants, readCertificates, type TransportContext } from '@actor/core/plugin';
 import { invalidOption, type TcpSettings } from './options.ts';
 import {
   certificateSecurity,
@@ -60,7 +60,7 @@ function assertPreSharedKeySupport(): void {
 }
 
 /**
- * Rejects new TLS settings that have no CA, or a certificate that every peer would refuse. On a running node,
+ * Rejects new TLS settings with a certificate that every peer would refuse. On a running node,
  * the mistake would otherwise show only when a link is lost.
  * @throws {@link ActorError} ACTOR_CONFIG_INVALID
  */
@@ -69,8 +69,6 @@ export function assertUsableCertificate(
   before: TlsIdentity | undefined,
   wallMs: number,
 ): void {
-  if (normalizedAuthorities(tls).length === 0)
-    throw invalidOption('transport.tls.ca', 'must have at least one certificate in PEM format');
   // Reject the change if this node would stop trusting its own certificate, because its CA is missing from
   // `ca`. Peers with the same `ca` would refuse this node. Allow the change if the node didn't trust its own
   // certificate before either, because some nodes deliberately list only the CAs of their peers.
@@ -94,7 +92,7 @@ export function revokesSecretOrCa(before: TcpSettings, after: TcpSettings): bool
 }
 
 function trustedCredentials({ secrets, tls }: TcpSettings): readonly string[] {
-  return tls === undefined ? secrets.map(toLatin1) : normalizedAuthorities(tls);
+  return tls === undefined ? secrets.map(toLatin1) : parseCertificates(tls.ca).map(String);
 }
 
 function trustsOwnCertificate({ cert, ca }: TlsIdentity): boolean {
@@ -102,23 +100,11 @@ function trustsOwnCertificate({ cert, ca }: TlsIdentity): boolean {
   return parseCertificates(cert).some((own) => authorities.some(({ publicKey }) => own.verify(publicKey)));
 }
 
-/** Parses all certificates in the PEM input. Like TLS, it skips blocks that are not certificates. */
-export function parseCertificates(texts: TlsIdentity['ca']): readonly X509Certificate[] {
-  return pemBlocks(texts).flatMap((pem) => {
-    try {
-      return [new X509Certificate(pem)];
-    } catch {
-      return [];
-    }
-  });
-}
-
-const normalizedAuthorities = ({ ca }: TlsIdentity): readonly string[] =>
-  pemBlocks(ca).map((pem) => pem.replace(/\s/g, ''));
-
-/** Splits PEM input into its blocks, because one string may contain several. */
-const pemBlocks = (texts: TlsIdentity['ca']): readonly string[] =>
-  [texts].flat().flatMap((one) => toLatin1(one).match(/-----BEGIN[^]*?-----END[^-]*-----/g) ?? []);
+export const parseCertificates = (texts: TlsIdentity['ca']): readonly X509Certificate[] =>
+  [texts]
+    .flat()
+    .flatMap(readCertificates)
+    .map((pem) => new X509Certificate(pem));
 
 const secretLineEndingVariants = (secret: string | Uint8Array): readonly Uint8Array[] =>
   lineEndVariants(toLatin1(secret)).map((text) => Buffer.from(text, 'latin1'));

@@ -52,6 +52,15 @@ test('a link stays up when a certificate is renewed, regardless of how the CAs a
   expect(linkEvents(b)).toEqual(['+a#1']);
 });
 
+test('new links work after a change to a CA file whose certificates were joined without a line break', async () => {
+  const [one, other] = [new Authority(), new Authority()];
+  const a = await start({ tls: one.vouchFor('conformance', 'a') }, { nodeId: 'a' });
+  const b = await start({ tls: one.vouchFor('conformance', 'b') }, { nodeId: 'b' });
+  change(b, { tls: { ...one.vouchFor('conformance', 'b'), ca: one.ca.trimEnd() + other.ca } });
+  await sendAndWait(a, b);
+  expect(linkEvents(b)).toEqual(['+a#1']);
+});
+
 test('a change that would lock the node out or disable authentication is rejected, and the error contains no secret', async () => {
   const authority = new Authority();
   const own = authority.vouchFor('conformance', 'a');

@@ -3,7 +3,9 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { isLoopback } from '@actor/core/plugin';
 import { certificateUri, tcp, type TcpOptions, TcpTransport } from '../src/index.ts';
 import { dialError, uriNames } from '../src/security.ts';
+import { Authority } from './certificates.ts';
 
+const { ca } = new Authority();
 const secret = 'correct horse battery staple';
 const make = (options: TcpOptions, host = '127.0.0.1') => {
   const runtime = new Simulation().runtime('a');
@@ -17,7 +19,10 @@ describe('tcp()', () => {
     ['transport.secret', { secret: [] }],
     ['transport.secret', { secret: 7 as never }],
     ['choose one', { secret, insecure: true }],
-    ['choose one', { secret, tls: { cert: '', key: '', ca: '' } }],
+    ['choose one', { secret, tls: { cert: '', key: '', ca } }],
+    ['transport.tls.ca', { tls: { cert: '', key: '', ca: '' } }],
+    ['transport.tls.ca', { tls: { cert: '', key: '', ca: [] } }],
+    ['transport.tls.ca[1]', { tls: { cert: '', key: '', ca: [ca, ca.slice(0, 99)] } }],
     ['transport.frameMaxBytes', { frameMaxBytes: 10 }],
     ['transport.queueMaxBytes', { queueMaxBytes: Number.NaN }],
     ['transport.chunkBytes', { chunkBytes: 0.5 }],
@@ -57,7 +62,7 @@ describe('tcp()', () => {
   });
 
   test('tls options that are not certificates are rejected', () => {
-    expect(() => make({ tls: { cert: 'x', key: 'y', ca: 'z' } })).toThrow(
+    expect(() => make({ tls: { cert: 'x', key: 'y', ca } })).toThrow(
       expect.objectContaining({ code: 'ACTOR_CONFIG_INVALID', cause: expect.anything() }),
     );
   });
