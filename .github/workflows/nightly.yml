@@ -15,7 +15,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [files, seeds, postgres, packages, rehearsal]
+        part: [files, seeds, postgres, nodes, packages, rehearsal]
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5

@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { tonight } from '../../packages/testkit/test/rotation.mjs';
+import { isFullSizeOn, tonight } from '../../packages/testkit/test/rotation.mjs';
 import { packPackages } from '../release/pack-packages.mjs';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -16,6 +16,7 @@ const parts = {
   files: vitest('nightly'),
   seeds: vitest('seeds'),
   postgres: vitest('postgres'),
+  nodes: vitest('quick'),
   packages: ['turbo', 'run', 'build', 'typecheck'],
   rehearsal: ['node', 'tools/release/release-rehearsal.mjs'],
 };
@@ -63,14 +64,25 @@ function runWithTarballs(command) {
   }
 }
 
+/** Runs the command on the Node.js versions that development doesn't use. npm fetches them. */
+function runOnOtherNodes(command) {
+  if (!isFullSizeOn('Sunday')) {
+    console.log('This part runs only on Sunday.');
+    return true;
+  }
+  return [22, 26]
+    .map((major) => run(['npm', 'exec', '--yes', `--package=node@${major}`, '--', ...command]))
+    .every(Boolean);
+}
+
 const secondsSince = (startMs) => Math.round((performance.now() - startMs) / 1_000);
 const results = [];
 for (const name of chosen === undefined ? Object.keys(parts) : [chosen]) {
   console.log(`\n=== ${name}, NIGHT=${night}`);
   const startMs = performance.now();
   // A filter may select no test that needs the tarballs.
-  const hasPassed =
-    name === 'files' && extra.length === 0 ? runWithTarballs(parts.files) : run([...parts[name], ...extra]);
+  const runners = { files: extra.length === 0 ? runWithTarballs : run, nodes: runOnOtherNodes };
+  const hasPassed = (runners[name] ?? run)([...parts[name], ...extra]);
   if (!hasPassed) process.exitCode = 1;
   results.push(`=== ${name}: ${hasPassed ? 'passed in' : 'FAILED after'} ${secondsSince(startMs)}s`);
 }
