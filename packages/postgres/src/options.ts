@@ -12,11 +12,12 @@ export interface PostgresOptions<P extends Pool = Pool> {
   readonly connectionString?: string | undefined;
   /**
    * The application's own `pg` pool, used instead of a connection string. The application must close it after
-   * the cluster has stopped.
+   * the cluster has stopped. While a node runs, the pool gives the application all but two of its connections.
    */
   readonly pool?: P | undefined;
   /**
    * The maximum number of connections that a node opens, including one for `consensus` and the node's self-check.
+   * The application's transactions get all but two.
    * @defaultValue 5
    */
   readonly connectionsMax?: number | undefined;

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 
 import { postgres } from '../src/index.ts';
 
@@ -42,4 +42,29 @@ test.each([
 test('the error for a missing certificate file names the file', () => {
   const connectionString = 'postgres://shop@db.example/shop?sslrootcert=/nowhere.pem';
   expect(() => postgres({ connectionString })).toThrow(/nowhere\.pem/);
+});
+
+test.each([
+  ['sslmode=required', 'set sslmode to one of'],
+  ['sslmode=verify-ca', "set sslrootcert to your provider's CA file"],
+  ['sslmode=require&sslrootcert=system', 'set sslmode=verify-full'],
+  [`sslrootcert=${encodeURIComponent(import.meta.filename)}`, 'at least one certificate'],
+  [`sslcert=${encodeURIComponent(import.meta.filename)}`, 'set both sslcert and sslkey'],
+  ['sslmode=require&sslkey=-----BEGIN', 'not to its contents'],
+  ['sslcrl=revoked.pem', 'remove sslcrl'],
+  ['dbname=other', 'remove dbname'],
+  ['gssencmode=require', 'set gssencmode to one of'],
+])('the parameters %s are rejected with a remedy', (query, remedy) => {
+  expect(() => postgres({ connectionString: `postgres://db.example/shop?${query}` })).toThrow(remedy);
+});
+
+test.each([
+  ['PGSSLROOTCERT', '/nowhere.pem'],
+  ['PGSERVICE', 'shop'],
+  ['PGHOSTADDR', '127.0.0.1'],
+])('an unusable %s is rejected, unless the application passes a pool', (name, value) => {
+  onTestFinished(() => void vi.unstubAllEnvs());
+  vi.stubEnv(name, value);
+  expect(() => postgres()).toThrow(name);
+  postgres({ pool: { connect: () => Promise.reject(new Error('unused')) } });
 });

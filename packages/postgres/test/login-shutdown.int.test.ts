@@ -38,7 +38,7 @@ async function setUp(): Promise<{ connectionString: string; uncaught: unknown[] 
     server.close();
   });
   return {
-    connectionString: `postgres://shop@127.0.0.1:${(server.address() as AddressInfo).port}/shop`,
+    connectionString: `postgres://shop@127.0.0.1:${(server.address() as AddressInfo).port}/shop?sslmode=disable`,
     uncaught,
   };
 }

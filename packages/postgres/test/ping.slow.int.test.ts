@@ -50,7 +50,7 @@ describe.skipIf(!hasPostgres)('the ping of the store', () => {
     return pool;
   }
 
-  /** Sends more transactions than the pool has connections, which all wait for a lock. Returns how many have ended. */
+  /** Sends more transactions than the application may have connections, which all wait for a lock. Returns how many have ended. */
   async function fillPool(db: Postgres, connections: number): Promise<() => number> {
     await admin.query('select pg_advisory_lock(1)');
     let endedCount = 0;
@@ -65,6 +65,16 @@ describe.skipIf(!hasPostgres)('the ping of the store', () => {
     });
     await expect.poll(() => countSessions("wait_event = 'advisory'"), patiently).toBe(connections);
     return () => endedCount;
+  }
+
+  /** Makes a load hold the store's own connection, until the returned function is called. */
+  async function blockStore(store: StateStore): Promise<() => Promise<unknown>> {
+    await admin.query('begin; lock table actor.entity');
+    const load = store.load('k/blocked', 1);
+    const countBlocked = async () =>
+      (await admin.query("select from pg_locks where not granted and locktype = 'relation'")).rowCount;
+    await expect.poll(countBlocked, patiently).toBe(1);
+    return () => Promise.all([admin.query('rollback'), load]);
   }
 
   beforeAll(async () => {
@@ -90,10 +100,12 @@ describe.skipIf(!hasPostgres)('the ping of the store', () => {
           : { connectionString, connectionsMax: 3 },
       );
       const store = await startStore(db);
-      const endedCount = await fillPool(db, 2);
+      const endedCount = await fillPool(db, 1);
+      const unblock = await blockStore(store);
       await Promise.all(Array.from({ length: 50 }, () => store.ping()));
       await store.ping();
       expect([endedCount(), await countSessions("usename = 'writer'")]).toEqual([0, 3]);
+      await unblock();
     },
   );
 
@@ -121,7 +133,8 @@ describe.skipIf(!hasPostgres)('the ping of the store', () => {
     const pool = createPool(2);
     const db = postgres({ pool });
     await startStore(db, { hasConsensus: false });
-    expect(await db.once('nested', async () => (await pool.query('select')).rowCount)).toBe(1);
+    await db.once('alone', async () => {});
+    expect(pool.idleCount).toBe(pool.totalCount);
   });
 
   // PgBouncer keeps the client's connection when the server ends a session.
@@ -132,9 +145,11 @@ describe.skipIf(!hasPostgres)('the ping of the store', () => {
     await endSessions('writer');
     await expect.poll(() => pool.totalCount).toBe(0);
     await expect.poll(() => pool.totalCount - pool.idleCount, patiently).toBe(1);
-    const endedCount = await fillPool(db, 2);
+    const endedCount = await fillPool(db, 1);
+    const unblock = await blockStore(store);
     await store.ping();
     expect(endedCount()).toBe(0);
+    await unblock();
   });
 
   test('fails while the role is read-only, and passes once writes work again', async () => {

@@ -63,6 +63,7 @@ const secret = 's'.repeat(32);
 const node = { NODE_NAME: 'one', NODES: 'one:8081, two:8081', NODE_HOST: 'one', CLUSTER_SECRET: secret };
 const standalone = { nodeName: 'standalone' };
 const invalid = (name: string) => expect.stringMatching(`^${name} is invalid. Set it to `);
+const unusableUrl = (remedy: string) => expect.stringMatching(`^DATABASE_URL can't be used: .*${remedy}`);
 const unexpanded = (name: string) => expect.stringMatching(`^${name} contains .* not expanded`);
 const missing = (name: string) => expect.stringMatching(`^${name} is not set. Set it to `);
 
@@ -161,8 +162,14 @@ test.each<[NodeJS.ProcessEnv, unknown]>([
   [{ ...database, NODE_NAME: '', NODE_HOST: '::1' }, { config: { nodeName: '__1-8081' } }],
   [{ ...database, NODE_HOST: '0.0.0.0' }, invalid('NODE_HOST')],
   [{ ...node, DATABASE_URL: 'postgres://shop@/shop?host=/tmp' }, { shutdown: { leave: true } }],
-  [{ ...node, DATABASE_URL: 'postgres://shop:a/b@127.0.0.1/shop' }, invalid('DATABASE_URL')],
-  [{ ...node, DATABASE_URL: 'postgres://shop:1#b@127.0.0.1/shop' }, invalid('DATABASE_URL')],
+  [{ ...node, DATABASE_URL: 'postgres://shop:a/b@127.0.0.1/shop' }, unusableUrl('encodeURIComponent')],
+  [{ ...node, DATABASE_URL: 'postgres://shop:1#b@127.0.0.1/shop' }, unusableUrl('encodeURIComponent')],
+  [
+    { ...node, DATABASE_URL: `${database.DATABASE_URL}?sslrootcert=/missing.pem` },
+    unusableUrl('missing.pem'),
+  ],
+  [{ ...database, PGSSLMODE: 'on' }, unusableUrl('set PGSSLMODE to one of')],
+  [{ ...node, DATABASE_URL: 'postgres://', PGHOST: '127.0.0.1' }, { shutdown: { leave: true } }],
   [{ ...node, DATABASE_URL: 'postgres://shop:${PASSWORD}@127.0.0.1/shop' }, unexpanded('DATABASE_URL')],
   [node, missing('DATABASE_URL')],
   [{ ...node, DATABASE_URL: 'jdbc:postgresql://127.0.0.1/shop' }, invalid('DATABASE_URL')],

@@ -70,6 +70,18 @@ function classifyLoginError(error: unknown): ActorErrorCode | undefined {
   return message.includes('does not support SSL') ? 'ACTOR_CONFIG_INVALID' : undefined;
 }
 
+/** Returns what to change in the connection string after a failed login. */
+function remedyFor(error: unknown, code: ActorErrorCode): string {
+  const cause = String(systemCode(error));
+  if (cause === 'ERR_TLS_CERT_ALTNAME_INVALID')
+    return '. Use the host name in the certificate, or sslmode=verify-ca with sslrootcert';
+  if (certificateErrorCodes.test(cause))
+    return ". Set sslrootcert or PGSSLROOTCERT to your provider's current CA file";
+  const lacksTls = code === 'ACTOR_CONFIG_INVALID' && sqlStateOf(error) === '';
+  if (lacksTls) return '. Turn on TLS on the server, or set sslmode=disable';
+  return cause === '28000' ? '. Check the user and sslmode against what the server allows' : '';
+}
+
 /**
  * Returns whether the server rejected the statement cleanly: it had no effect, and the connection is still
  * usable.
@@ -135,11 +147,15 @@ export function databaseError(error: unknown, operation: string, outcomeIfLost: 
   const known = isDown ? undefined : errorCodesBySqlState[state];
   const code =
     classifyLoginError(error) ?? known ?? (isTransient ? 'ACTOR_STORAGE_UNAVAILABLE' : 'ACTOR_STORAGE_IO');
-  return new ActorError(code, `PostgreSQL failed while ${operation}: ${describeError(error)}`, {
-    cause: error,
-    outcome: wasRejectedWithoutEffect(error) ? 'none' : outcomeIfLost,
-    details: state === '' ? {} : { sqlState: state },
-  });
+  return new ActorError(
+    code,
+    `PostgreSQL failed while ${operation}: ${describeError(error)}${remedyFor(error, code)}`,
+    {
+      cause: error,
+      outcome: wasRejectedWithoutEffect(error) ? 'none' : outcomeIfLost,
+      details: state === '' ? {} : { sqlState: state },
+    },
+  );
 }
 
 /**

@@ -31,6 +31,8 @@ import { type Connection, loginPidOf, type Pool, type QueryResult } from './pool
 
 export interface DatabaseOptions {
   readonly pool: Pool;
+  /** The same pool, limited to the application's share of its connections. */
+  readonly applicationPool?: Pool | undefined;
   readonly runtime: Runtime;
   readonly logger?: Logger | undefined;
   /**
@@ -110,6 +112,14 @@ export class Database {
 
   get pool(): Pool {
     return this.#options.pool;
+  }
+
+  /** This database on the application's share of the connections. Whatever may hold one for long must use it. */
+  get forApplication(): Database {
+    const { pool, applicationPool = pool } = this.#options;
+    const database = new Database({ ...this.#options, pool: applicationPool });
+    database.serverDefaults = this.serverDefaults;
+    return database;
   }
 
   /**

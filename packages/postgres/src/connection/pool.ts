@@ -28,7 +28,10 @@ export const loginPidOf = (connection: Connection): unknown =>
 
 export interface Pool {
   connect(): Promise<Connection>;
-  readonly options?: { readonly max?: number | undefined } | undefined;
+  /** If the pool has a `max`, its `connect` is replaced with one that leaves connections for the node. */
+  readonly options?:
+    | { readonly max?: number | undefined; readonly connectionTimeoutMillis?: number | undefined }
+    | undefined;
   /**
    * Adds a listener for the pool's `error` event, which reports a lost idle connection. This package also
    * calls the method for the `acquire` event of `pg.Pool`, to add an error listener to each connection as it

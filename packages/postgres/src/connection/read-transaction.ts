@@ -19,7 +19,8 @@ export class ReadTransaction {
   #ended: Promise<void> | undefined;
 
   static async begin(database: Database, runtime: Runtime): Promise<ReadTransaction> {
-    const transaction = new ReadTransaction(await database.openSession('reading a snapshot'), runtime);
+    const session = await database.forApplication.openSession('reading a snapshot');
+    const transaction = new ReadTransaction(session, runtime);
     const begin = [
       'begin isolation level repeatable read read only',
       `set local idle_in_transaction_session_timeout = ${idleTimeoutMs}`,

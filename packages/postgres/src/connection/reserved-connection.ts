@@ -14,9 +14,11 @@ export class ReservedConnection implements Pool {
   #isBusy = false;
   #hasEnded = false;
   readonly #waitingCallers: (() => void)[] = [];
+  readonly #onEnd: (() => void) | undefined;
 
-  constructor(pool: Pool) {
+  constructor(pool: Pool, onEnd?: () => void) {
     this.#pool = pool;
+    this.#onEnd = onEnd;
   }
 
   async connect(): Promise<Connection> {
@@ -43,6 +45,7 @@ export class ReservedConnection implements Pool {
     this.#releaseReservation(
       this.#isBusy ? new Error('The connection was closed while a statement was in flight.') : undefined,
     );
+    this.#onEnd?.();
     this.#hasEnded = true;
     this.#isBusy = false;
     for (const wake of this.#waitingCallers.splice(0)) wake();

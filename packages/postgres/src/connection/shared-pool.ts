@@ -3,10 +3,11 @@
 
 import type { Logger, Runtime } from '@actor/core';
 
-import { Database } from './database.ts';
+import { type ClosablePool, createPool } from './create-pool.ts';
+import { Database, statementTimeoutMs } from './database.ts';
 import { ReservedConnection } from './reserved-connection.ts';
-import { InternalPool } from './internal-pool.ts';
 import type { Pool } from './pool.ts';
+import { shareOf } from './pool-share.ts';
 import type { SchemaMigrator } from '../schema/schema-migrator.ts';
 
 export interface SharedPoolOptions {
@@ -27,7 +28,8 @@ const setupTimeoutMinMs = 3_000;
 
 export class SharedPool {
   readonly #options: SharedPoolOptions;
-  #internalPool: InternalPool | undefined;
+  #internalPool: ClosablePool | undefined;
+  #endReservation: (() => void) | undefined;
   #reservedConnection: ReservedConnection | undefined;
   #refCount = 0;
   /** The database handle of the most recently opened component. All handles share one pool. */
@@ -46,15 +48,20 @@ export class SharedPool {
    * @param timeoutMs - The time after which an unresponsive connection is abandoned.
    */
   async open(runtime: Runtime, logger: Logger, timeoutMs: number): Promise<Database> {
-    const { pool: given, migrator } = this.#options;
+    const { pool: given, connectionString, max, migrator } = this.#options;
     const setupTimeoutMs = Math.max(timeoutMs, setupTimeoutMinMs);
+    const timeouts = {
+      connectTimeoutMs: setupTimeoutMs,
+      statementTimeoutMs: statementTimeoutMs(setupTimeoutMs),
+    };
+    const applicationPool =
+      given ?? (this.#internalPool ??= createPool({ connectionString, max, ...timeouts }));
+    const share = shareOf(applicationPool);
     this.#refCount += 1;
-    const pool =
-      given === undefined
-        ? (this.#internalPool ??= new InternalPool({ ...this.#options, timeoutMs: setupTimeoutMs }))
-        : this.#wrapApplicationPool(given);
+    this.#endReservation ??= share.reserve();
+    const pool = given === undefined ? share.unlimited : this.#wrapApplicationPool(share.unlimited);
     const setup = new Database({ pool, runtime, logger, timeoutMs: setupTimeoutMs });
-    const database = new Database({ pool, runtime, logger, timeoutMs });
+    const database = new Database({ pool, applicationPool, runtime, logger, timeoutMs });
     try {
       await migrator.open(setup, runtime, logger);
       database.serverDefaults = setup.serverDefaults;
@@ -73,6 +80,8 @@ export class SharedPool {
     this.#internalPool = undefined;
     this.#reservedConnection?.end();
     this.#reservedConnection = undefined;
+    this.#endReservation?.();
+    this.#endReservation = undefined;
     await own?.end();
   }
 

@@ -5,9 +5,10 @@
 
 import type { Runtime } from '@actor/core';
 
-import { Database, type Statement } from './database.ts';
-import { InternalPool } from './internal-pool.ts';
+import { createPool } from './create-pool.ts';
+import { Database, type Statement, statementTimeoutMs } from './database.ts';
 import type { Pool, QueryResult } from './pool.ts';
+import { shareOf } from './pool-share.ts';
 import { ReservedConnection } from './reserved-connection.ts';
 
 /** An open consensus, which shares its connection. */
@@ -28,14 +29,17 @@ export function createSpareConnection(
   connectionString: string | undefined,
   connectionsMax: number,
 ): SpareConnection {
-  const createPool = (): SinglePool => new InternalPool({ connectionString, max: 1, timeoutMs });
-  return new SpareConnection(connectionsMax > 1 ? createPool : undefined);
+  const timeouts = { connectTimeoutMs: timeoutMs, statementTimeoutMs: statementTimeoutMs(timeoutMs) };
+  const open = (): SinglePool => createPool({ connectionString, max: 1, ...timeouts });
+  return new SpareConnection(connectionsMax > 1 ? open : undefined);
 }
 
 /** Returns the spare connection of an application's pool, which all its stores share. A pool of unknown size has none. */
 export function spareConnectionOf(pool: Pool): SpareConnection {
-  const createPool = (pool.options?.max ?? 0) > 1 ? () => new ReservedConnection(pool) : undefined;
-  const connection = connectionsByPool.get(pool) ?? new SpareConnection(createPool);
+  const share = shareOf(pool);
+  const open = (): SinglePool => new ReservedConnection(share.unlimited, share.reserve());
+  const connection =
+    connectionsByPool.get(pool) ?? new SpareConnection((pool.options?.max ?? 0) > 1 ? open : undefined);
   connectionsByPool.set(pool, connection);
   return connection;
 }
@@ -46,9 +50,9 @@ export class SpareConnection {
   #pool: SinglePool | undefined;
   #storeCount = 0;
 
-  /** @param createPool - undefined if only a consensus may hold a connection */
-  constructor(createPool: (() => SinglePool) | undefined) {
-    this.#createPool = createPool;
+  /** @param open - undefined if only a consensus may hold a connection */
+  constructor(open: (() => SinglePool) | undefined) {
+    this.#createPool = open;
   }
 
   /** True if this class holds the connection, or will on the next query. */

@@ -1,9 +1,15 @@
 // The backend that stores states in PostgreSQL. All processes that use the same database form one cluster.
 
 import { hostname } from 'node:os';
-import { optionRules as rules, optionsError, OptionTable } from '@actor/core/plugin';
-import { type ConnectionOf, type Postgres, postgres, type PostgresOptions } from '@actor/postgres';
-import pg from 'pg';
+import { messageOf, optionRules as rules, optionsError, OptionTable } from '@actor/core/plugin';
+import {
+  type ConnectionOf,
+  createPool,
+  type Postgres,
+  postgres,
+  type PostgresOptions,
+} from '@actor/postgres';
+import type pg from 'pg';
 import type { Backend, NodeConfig } from '../backend.ts';
 import { exitWithError } from '../exit.ts';
 import { readNodeAddress, readTransport, usesCertificates } from '../node-network.ts';
@@ -18,7 +24,7 @@ export interface PostgresBackendOptions {
    * @defaultValue a pool for `DATABASE_URL`, with timeouts for connections and statements
    */
   readonly pool?: pg.Pool | undefined;
-  /** The size of the pool. PostgreSQL allows 100 connections by default, which is enough for 15 nodes and a deploy. */
+  /** The size of the pool, of which the application's SQL gets all but two. PostgreSQL allows 100 connections by default, which is enough for 15 nodes and a deploy. */
   readonly connectionsMax?: number | undefined;
   /** The other options of `postgres()`, such as `schema` and `keepEvents`. */
   readonly postgres?: Omit<PostgresOptions, 'connectionString' | 'connectionsMax' | 'pool'> | undefined;
@@ -70,7 +76,7 @@ export function postgresBackend(options: PostgresBackendOptions = {}): PostgresB
   const ownsPool = options.pool === undefined;
   if (!ownsPool && options.connectionsMax !== undefined)
     throw optionsError([{ path: 'connectionsMax', message: "can't be combined with pool" }]);
-  const pool = options.pool ?? createPool(connectionsMax);
+  const pool = options.pool ?? readPool(connectionsMax);
   const db = postgres({ ...options.postgres, pool });
   const { host, port } = readNodeAddress();
   const nodeName = readNodeName(host, port);
@@ -107,29 +113,16 @@ function readNodeName(host: string, port: number): string {
   return readSetting('NODE_NAME', Boolean, 'a unique name', parts.join('-').replaceAll(/[^\w.-]/g, '_'));
 }
 
-function createPool(max: number): pg.Pool {
-  // Unlike the URL standard, pg allows a user without a host, for a Unix socket.
-  const isUrl = (text: string) =>
-    /^postgres(ql)?:\/\/[^#]*$/.test(text) && URL.canParse(text.replace('@/', '@host/'));
-  return new pg.Pool({
-    connectionString: readSetting(
-      'DATABASE_URL',
-      isUrl,
-      'a postgres:// URL, with a percent-encoded password',
-    ),
-    max,
-    connectionTimeoutMillis: 5_000,
-    query_timeout: 10_000, // the client stops waiting
-    // oxlint-disable-next-line typescript/no-misused-promises -- the pool awaits this hook, although its type says void
-    onConnect: setStatementTimeout,
-  });
-}
-
-/**
- * Makes the server cancel slow statements. It skips a pooler such as PgBouncer, which reports a made-up process id
- * and shares its sessions with other clients. There, run `alter role … set statement_timeout = '7s'` once.
- */
-function setStatementTimeout(client: pg.ClientBase & { processID?: number }): Promise<unknown> {
-  const sql = "select set_config('statement_timeout', '7s', false) where pg_backend_pid() = $1";
-  return client.query(sql, [client.processID]);
+function readPool(max: number): pg.Pool {
+  const connectionString = readSetting(
+    'DATABASE_URL',
+    (text) => /^postgres(ql)?:\/\//.test(text),
+    'a postgres:// URL, or to just postgres:// to use PGHOST and the other PG* variables',
+  );
+  const timeouts = { connectTimeoutMs: 5_000, statementTimeoutMs: 7_000, responseTimeoutMs: 10_000 };
+  try {
+    return createPool({ connectionString, max, ...timeouts }) as pg.Pool;
+  } catch (error) {
+    return exitWithError(messageOf(error).replace('connectionString', 'DATABASE_URL'));
+  }
 }

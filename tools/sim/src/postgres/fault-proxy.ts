@@ -45,7 +45,7 @@ export class FaultProxy {
   }
 
   get connectionString(): string {
-    return `postgres://nemesis@127.0.0.1:${(this.#server.address() as AddressInfo).port}/postgres`;
+    return `postgres://nemesis@127.0.0.1:${(this.#server.address() as AddressInfo).port}/postgres?sslmode=disable`;
   }
 
   /** Silently blocks traffic in both directions. */

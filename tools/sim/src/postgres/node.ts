@@ -42,7 +42,7 @@ const report = (one: Report): void => void process.send?.(one);
 
 // Consensus must be durable even with `synchronous_commit` off, so only its connections use that setting.
 const asyncCommitDb = postgres({
-  connectionString: `${connectionString}?options=-c%20synchronous_commit%3Doff`,
+  connectionString: `${connectionString}&options=-c%20synchronous_commit%3Doff`,
   fastFailover: given.fastFailover,
 });
 const db = postgres({ connectionString, keepEvents: true });

@@ -5,7 +5,7 @@ import { systemRuntime } from '@actor/core';
 import { afterEach, describe, expect, test } from 'vitest';
 
 import { Database } from '../src/connection/database.ts';
-import { InternalPool } from '../src/connection/internal-pool.ts';
+import { type ClosablePool, createPool } from '../src/index.ts';
 import { isBouncerWanted } from './bouncer.int.ts';
 import { hasPostgres, PostgresServer } from './server.int.ts';
 
@@ -18,13 +18,15 @@ const message = (type: string, ...parts: readonly (string | Buffer)[]) => {
 const [ready, authenticationOk] = [message('Z', 'I'), message('R', Buffer.alloc(4))];
 const saslRequest = message('R', Buffer.from([0, 0, 0, 10]), 'SCRAM-SHA-256\0\0');
 const saslContinue = message('R', Buffer.from([0, 0, 0, 11]), 'r=any,s=c2FsdA==,i=4096');
-const refusal = message('E', 'SFATAL\0C08P01\0Munsupported startup parameter: statement_timeout\0\0');
 
 describe('the internal connection pool', () => {
   let server: Server;
   const sockets: Socket[] = [];
   /** Starts a fake server that replies to each message with `answer` and never closes a connection. */
-  const listen = async (answer: (said: string) => readonly Buffer[]): Promise<InternalPool> => {
+  const listen = async (
+    answer: (said: string) => readonly Buffer[],
+    parameters = '',
+  ): Promise<ClosablePool> => {
     server = createServer({ allowHalfOpen: true }, (socket) => {
       sockets.push(socket.on('error', () => {}));
       socket.on('data', (said) => {
@@ -33,8 +35,8 @@ describe('the internal connection pool', () => {
     });
     await once(server.listen(0, '127.0.0.1'), 'listening');
     const { port } = server.address() as { port: number };
-    const connectionString = `postgres://shop@127.0.0.1:${port}/shop`;
-    return new InternalPool({ connectionString, max: 1, timeoutMs: 8_000 });
+    const connectionString = `postgres://shop@127.0.0.1:${port}/shop?sslmode=disable${parameters}`;
+    return createPool({ connectionString, max: 1, connectTimeoutMs: 2_000, statementTimeoutMs: 8_000 });
   };
   afterEach(() => {
     for (const socket of sockets.splice(0)) socket.destroy();
@@ -52,32 +54,47 @@ describe('the internal connection pool', () => {
   });
 
   test('a connection is closed even if the server never responds', async () => {
-    const pool = await listen((said) => (said.includes('user') ? [authenticationOk, ready] : []));
+    const pool = await listen(
+      (said) => (said.includes('user') ? [authenticationOk, ready] : []),
+      '&statement_timeout=1000',
+    );
     (await pool.connect()).release();
     await pool.end();
     const [socket] = sockets;
     if (socket?.readableEnded === false) await once(socket, 'end');
   });
 
-  test('a connection is opened without statement_timeout if a connection pooler rejects that setting', async () => {
-    const pool = await listen((said) => {
-      if (!said.includes('user')) return [];
-      return said.includes('statement_timeout') ? [refusal] : [authenticationOk, ready];
-    });
-    (await pool.connect()).release();
+  test('the login has no setting that a pooler would reject, and ends if the server then falls silent', async () => {
+    const heard: string[] = [];
+    const pool = await listen((said) => (heard.push(said) === 1 ? [authenticationOk, ready] : []));
+    await expect(pool.connect()).rejects.toThrow('timeout');
     await pool.end();
-    expect(sockets).toHaveLength(2);
+    expect(heard[0]).not.toContain('statement_timeout');
+  });
+
+  test('a server that asks for a plain password gets none if channel binding is required', async () => {
+    const heard: string[] = [];
+    const passwordRequest = message('R', Buffer.from([0, 0, 0, 3]));
+    const pool = await listen(
+      (said) => (heard.push(said) === 1 ? [passwordRequest] : []),
+      '&password=hush&channel_binding=require',
+    );
+    await expect(pool.connect()).rejects.toThrow('channel binding');
+    const [socket] = sockets;
+    if (socket?.readableEnded === false) await once(socket, 'end');
+    await pool.end();
+    expect(heard.join()).not.toContain('hush');
   });
 });
 
-// PgBouncer doesn't support `statement_timeout` as a startup parameter.
+// The pool sets no timeout on the sessions of PgBouncer.
 test.skipIf(!hasPostgres || isBouncerWanted)(
   'the server cancels a statement that exceeds the timeout',
   async () => {
     const server = new PostgresServer();
     await server.start();
     const { connectionString } = server;
-    const pool = new InternalPool({ connectionString, max: 1, timeoutMs: 1_000 });
+    const pool = createPool({ connectionString, max: 1, connectTimeoutMs: 8_000, statementTimeoutMs: 900 });
     const database = new Database({ pool, runtime: systemRuntime(), timeoutMs: 8_000 });
     const sleeping = database.query('sleeping', { text: 'select pg_sleep(60)' });
     await expect(sleeping).rejects.toMatchObject({ outcome: 'none', details: { sqlState: '57014' } });
