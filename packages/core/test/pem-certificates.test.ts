@@ -1,4 +1,5 @@
 import { X509Certificate } from 'node:crypto';
+// oxlint-disable-next-line no-restricted-imports -- only sample certificates, and no socket
 import { rootCertificates } from 'node:tls';
 
 import { expect, test } from 'vitest';
