@@ -12,8 +12,7 @@ import { tenant } from './tenant.ts';
 export const app = defineApp((cluster, services: Services) => {
   const args = () => services;
   return {
-    // Stripe repeats an event for up to three days.
-    subscriptions: cluster.entities(subscription, { args, deduplicateForMs: 4 * 86_400_000 }),
+    subscriptions: cluster.entities(subscription, { args }),
     // The console shows no secrets.
     tenants: cluster.entities(tenant, { args, inspect: ({ endpoints }) => [...endpoints.keys()] }),
     collections: workflows(cluster, collect, { args }),

@@ -13,7 +13,12 @@ async function openBank() {
   for (const [name, node] of world.nodes) {
     const wallets =
       name === 'a'
-        ? node.entities(wallet, { store: () => store, stateLoss: 'accepted', shards: 1 })
+        ? node.entities(wallet, {
+            store: () => store,
+            stateLoss: 'accepted',
+            shards: 1,
+            deduplicateForMs: 60 * minuteMs,
+          })
         : node.entities(Wallet);
     world.internet.gateways
       .get(name)

@@ -36,7 +36,7 @@ test('states and keys survive the adoption and the rollback', () =>
     await t.deploy(plain, { nodes: ['node-2', 'node-3'], appVersion: '3' });
     await addKey('after');
 
-    await t.skip(3 * 86_400_000);
+    await t.skip(11 * 86_400_000);
     await expectOfAll((ref) => ref.ask.add(), 6);
     for (const [at, key] of keys.entries())
       await expectOfAll((ref) => repeat(ref, key, at + 1), 'ACTOR_REPLY_EXPIRED');

@@ -54,7 +54,7 @@ export async function observeRules(t: TestCluster<ProbeRef>): Promise<typeof def
   expect(await runSlowHandler(t, t.app, 29_900)).toBe('finishes');
   const slowHandler = await runSlowHandler(t, t.app);
   const first = await addOnce(t.app, 'k');
-  await t.skip(3 * 86_400_000);
+  await t.skip(11 * 86_400_000);
   // A write removes what has expired.
   await t.app.ask.add();
   return { payload, slowHandler, lateRepeat: await repeat(t.app, 'k', first) };

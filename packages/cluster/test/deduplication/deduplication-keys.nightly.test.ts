@@ -1,5 +1,6 @@
 import { actor, ActorError, ask, durable, memoryStateStore, protocol, reliable, tell } from '@actor/core';
 import { describe, expect, test } from 'vitest';
+import { ItemNames, replyGeneration } from '../../src/entity-engine/collections/item-names.ts';
 import { replicatedState } from '../../src/index.ts';
 import { LogRecorder, World } from '../world.ts';
 
@@ -20,17 +21,19 @@ const tillsByStorage = {
   }),
 };
 
+const isArchived = ({ name }: { name: Uint8Array }): boolean =>
+  ItemNames.generationOf(name) !== replyGeneration;
+
 interface Setup {
   readonly deduplicateForMs?: number;
   readonly storage?: keyof typeof tillsByStorage;
-  readonly totalMaxBytes?: number;
 }
 
-async function open({ deduplicateForMs, storage = 'snapshots', totalMaxBytes }: Setup = {}) {
+async function open({ deduplicateForMs, storage = 'snapshots' }: Setup = {}) {
   const world = new World();
   const { simulation } = world;
   const log = new LogRecorder();
-  const store = memoryStateStore({ totalMaxBytes })();
+  const store = memoryStateStore()();
   const seen = { largestWrite: 0, lookups: 0, moves: 0 };
   const faults = {
     failingLookups: 0,
@@ -41,7 +44,7 @@ async function open({ deduplicateForMs, storage = 'snapshots', totalMaxBytes }: 
     const write = store[method].bind(store);
     store[method] = (key, value, fence, options) => {
       if (key.includes('/')) seen.largestWrite = Math.max(seen.largestWrite, value.length);
-      if (!options?.changes?.items.length) return write(key, value, fence, options);
+      if (!options?.changes?.items.some(isArchived)) return write(key, value, fence, options);
       seen.moves += 1;
       return faults.onMove(() => write(key, value, fence, options));
     };
@@ -65,7 +68,9 @@ async function open({ deduplicateForMs, storage = 'snapshots', totalMaxBytes }: 
   const range = { from: Uint8Array.of(0), to: new Uint8Array(401).fill(0xff) };
   /** A key that is retained by age is an empty item. The other items are batches of the newest keys. */
   const itemSizes = async (): Promise<number[]> =>
-    (await store.items.range(range, { limit: 2_000, maxBytes: 1e9 })).items.map(({ value }) => value.length);
+    (await store.items.range(range, { limit: 5_000, maxBytes: 1e9 })).items
+      .filter(isArchived)
+      .map(({ value }) => value.length);
   return {
     simulation,
     cluster,
@@ -162,7 +167,10 @@ describe.each(['snapshots', 'events'] as const)('an entity that stores %s', (sto
   });
 
   test('a deleted entity still recognizes duplicate messages for ten minutes, even after it is recreated', async () => {
-    const { simulation, tills, sendAll, passivate, total, itemCount } = await open({ storage });
+    const { simulation, tills, sendAll, passivate, total, itemCount } = await open({
+      storage,
+      deduplicateForMs: minuteMs,
+    });
     await sendAll('add', 0, 200);
     await passivate();
     await simulation.settle(tills.delete('main'));
@@ -216,16 +224,6 @@ test('a stored deduplication key is not evicted by many messages that save nothi
   await passivate();
   await sendAll('add', 0, 4);
   expect(await total()).toBe(4);
-});
-
-test('a half-full memory store stops archiving deduplication keys, and one warning is logged', async () => {
-  const { sendAll, passivate, total, store, log } = await open({ totalMaxBytes: 60_000 });
-  for (let first = 0; first < 800; first += 10) await sendAll('add', first, first + 10);
-  await passivate();
-  await sendAll('add', 0, 800);
-  expect(await total()).toBe(800);
-  expect(store.capacity?.()[0]?.used).toBeLessThan(45_000);
-  expect(log.at('warn').filter((line) => line.includes('half full'))).toHaveLength(1);
 });
 
 test('deduplicateForMs is rejected without a store', async () => {

@@ -43,14 +43,14 @@ const recordingTill = durable(Till, {
 type Way = 'ask' | 'tell' | 'tell with events';
 
 /** Node a hosts the till, node b calls it, and node c only has a clock. */
-async function open(way: Way, { totalMaxBytes }: { totalMaxBytes?: number } = {}) {
+async function open(way: Way) {
   const world = new World();
   const { simulation } = world;
   const runtimes = { a: simulation.runtime('a'), b: simulation.runtime('b'), c: simulation.runtime('c') };
   const host = await world.start('a', { runtime: runtimes.a });
   const caller = await world.start('b', { runtime: runtimes.b });
   await world.start('c', { runtime: runtimes.c });
-  const store = memoryStateStore({ totalMaxBytes })();
+  const store = memoryStateStore()();
   const snapshots: string[] = [];
   const save = store.save.bind(store);
   store.save = (key, value, ...rest) => {
@@ -62,6 +62,7 @@ async function open(way: Way, { totalMaxBytes }: { totalMaxBytes?: number } = {}
     stateLoss: 'accepted',
     shards: 1,
     passivateAfterMs: 2_000,
+    deduplicateForMs: hourMs,
   } as const;
   const tills = host.entities(way === 'tell with events' ? recordingTill : savingTill, options);
   const till = caller.entities(Till).get('main');
@@ -225,12 +226,4 @@ test('the key of a reminder is dropped once the reminder is done', async () => {
     await simulation.advance(1_000);
   }
   expect([await total(), snapshots.at(-1)?.match(/\$reminder/g)?.length]).toEqual([5, 1]);
-});
-
-test('in a half-full store, writes stay small, and a loaded entity recognizes more than its last 1,000 keys', async () => {
-  const { sendAll, snapshots, total } = await open('tell', { totalMaxBytes: 80_000 });
-  await sendAll(1_500, 'key');
-  await sendAll(500, 'key');
-  expect(await total()).toBe(1_500);
-  expect(snapshots.at(-1)?.length).toBeLessThan(1_000);
 });

@@ -38,11 +38,13 @@ test('a lookup of several keys reads only those that a filter may have', async (
   const { windows } = fill(20_000);
   const names = new ItemNames('till/x', replyGeneration);
   const [first, second] = [Uint8Array.of(1), Uint8Array.of(2)];
-  const get = vi.fn<StateItems['get']>().mockResolvedValue([first, undefined, undefined, second]);
+  const get = vi
+    .fn<StateItems['get']>()
+    .mockResolvedValue([first, ...Array<undefined>(6).fill(undefined), second]);
   const items = { get, range: vi.fn(), clear: vi.fn() };
   const wanted = ['new0', 'old0', 'new1', 'old1'].map(shortHash);
-  expect(await windows.read(items, names, wanted)).toEqual([false, first, false, second]);
-  expect(get.mock.calls.flat(2)).toHaveLength(4);
+  expect(await windows.read(items, names, wanted)).toEqual([[], [first], [], [second]]);
+  expect(get.mock.calls.flat(2)).toHaveLength(8);
 });
 
 test('a payload has the hash that earlier releases stored', () => {

@@ -93,8 +93,8 @@ test.each(['given', 'tells'] as const)(
     await simulation.advance(31_000);
     replies.push(...(await together(201, 400)));
     await simulation.advance(6_000);
-    // An ask looks for its reply as well as its key.
-    expect((await inTurn(401, 401)).reads).toBeLessThanOrEqual(keys === 'given' ? 5 : 4);
+    // A call looks for its reply as well as its key, and a tell's key also has windows of its own.
+    expect((await inTurn(401, 401)).reads).toBeLessThanOrEqual(keys === 'given' ? 5 : 6);
     range.mockRejectedValueOnce(new Error('the disk is busy'));
     await inTurn(390, 440);
     expect((await inTurn(441, 450)).reads).toBe(0);

@@ -106,10 +106,10 @@ export const isReliableAsk = (reply: Envelope['reply']): boolean =>
 export const isOfReliableAsk = (receipt: string): boolean =>
   receipt.startsWith(askKeyPrefix, receipt.indexOf(' ') + 1);
 
-const fingerprintPattern = /^\$reply \$fingerprint (\S+) /;
+const fingerprintPattern = /^(\$reply )?\$fingerprint (\S+) /;
 
 /**
- * Returns a `key` option for a reliable ask whose receiver compares repeats by the fingerprint instead of the payload.
+ * Returns a `key` option for a reliable message whose receiver compares repeats by the fingerprint instead of the payload.
  * A gateway needs it, because it forwards the output of a schema, which may differ for the same input.
  * @param fingerprint - a hash of the original payload, without spaces
  * @experimental
@@ -123,7 +123,7 @@ export const withPayloadFingerprint = (key: string, fingerprint: string): string
  */
 export function withoutPayloadFingerprint(key: string): string {
   const match = fingerprintPattern.exec(key);
-  return match === null ? key : askKeyPrefix + key.slice(match[0].length);
+  return match === null ? key : (match[1] ?? '') + key.slice(match[0].length);
 }
 
 /**
@@ -131,7 +131,7 @@ export function withoutPayloadFingerprint(key: string): string {
  * @experimental
  */
 export const payloadFingerprintOf = (reply: Envelope['reply']): string | undefined =>
-  reply?.kind === 'ask' ? fingerprintPattern.exec(reply.key ?? '')?.[1] : undefined;
+  reply?.kind === 'ask' ? fingerprintPattern.exec(reply.key ?? '')?.[2] : undefined;
 
 /**
  * The prefix of a reliable ask's message name between nodes.

@@ -138,7 +138,7 @@ async function sendWithRetries(
     } catch (error) {
       if (!isActorError(error) || error === signal?.reason) throw error;
       // These errors come from the stored reply, so they also describe all earlier attempts.
-      if (isAsk && (error.code === 'ACTOR_REFUSED' || error.code === 'ACTOR_KEY_REUSED')) throw error;
+      if ((isAsk && error.code === 'ACTOR_REFUSED') || error.code === 'ACTOR_KEY_REUSED') throw error;
       if (error.outcome === 'unknown') outcome = 'unknown';
       if (outcome === 'unknown' && generated !== stepKey) ageMs ??= sinceSentMs;
       if (remainingMs() === 0)

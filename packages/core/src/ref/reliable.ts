@@ -10,7 +10,8 @@ export interface ReliableRef<P extends Protocol = Protocol> {
   /**
    * Sends a message with retries, and resolves when its handler has finished.
    * @throws {@link ActorError} if a retry can't help, with the same codes as an ask: ACTOR_REFUSED if the
-   * handler refused, ACTOR_REMOTE if it threw, ACTOR_UNKNOWN_MESSAGE, ACTOR_PAYLOAD_INVALID and others. On
+   * handler refused, ACTOR_REMOTE if it threw, ACTOR_UNKNOWN_MESSAGE, ACTOR_PAYLOAD_INVALID and others. A
+   * `durable()` entity rejects with ACTOR_KEY_REUSED if the key was used with another payload or `subject` header. On
    * timeout it throws ACTOR_ASK_TIMEOUT, with the last error as its cause. If the signal aborts, it rejects
    * with the signal's reason.
    */
@@ -18,7 +19,7 @@ export interface ReliableRef<P extends Protocol = Protocol> {
   /**
    * Asks a `durable()` entity with retries. The handler takes effect once per key, and every repeat gets the
    * reply or the refusal that was stored with its changes.
-   * @throws {@link ActorError} as `tell` does, and ACTOR_KEY_REUSED if the key was used with another payload or `subject` header,
+   * @throws {@link ActorError} as `tell` does, and
    * ACTOR_REPLY_EXPIRED if the reply is no longer stored, or ACTOR_CONFIG_INVALID for another kind of receiver.
    * @example
    * const balance = await reliable(wallets.get('ann')).ask.pay(500, { key: 'order-7' });
@@ -28,7 +29,7 @@ export interface ReliableRef<P extends Protocol = Protocol> {
 
 /**
  * Returns a view of the ref whose messages are delivered at least once and deduplicated by key. The receiver
- * remembers a key for at least ten minutes, or for hours if it saves to a store, and doesn't process that key
+ * remembers a key for at least ten minutes, or for seven days if it saves to a store, and doesn't process that key
  * again.
  *
  * @example

@@ -1,6 +1,6 @@
 // The routing logic shared by pools, which spawn their actors, and groups, which don't.
 
-import type { Envelope, Message } from '../contract/envelope.ts';
+import { type Envelope, type Message, withoutPayloadFingerprint } from '../contract/envelope.ts';
 import type { SendResult } from '../contract/ref.ts';
 import { invalidPayloadError } from '../contract/caller-errors.ts';
 import type { Kernel } from '../kernel/kernel.ts';
@@ -118,7 +118,7 @@ export class Routing {
   #getRoutingKey({ method, payload, reply }: Envelope): string | undefined {
     const { policy, key } = this.#options;
     if (policy === 'consistent-hash') return key?.({ name: method.name, payload });
-    return reply?.kind === 'ask' ? reply.key : undefined;
+    return reply?.kind === 'ask' ? reply.key && withoutPayloadFingerprint(reply.key) : undefined;
   }
 
   /**

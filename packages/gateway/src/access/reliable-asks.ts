@@ -17,7 +17,7 @@ const fingerprintFormat = wireFormat(undefined, true);
  * Returns the key with which the receiver compares repeats by what the client sent. The payload that it receives is
  * the schema's output, which may have a default that differs each time.
  */
-export function toAskKey(deduplicationKey: string, { input }: ValidatedPayload): string {
+export function toFingerprintedKey(deduplicationKey: string, { input }: ValidatedPayload): string {
   const fingerprint = shortHash(toSortedJson([toWire(input, fingerprintFormat)]));
   return withPayloadFingerprint(deduplicationKey, fingerprint);
 }

@@ -33,7 +33,7 @@ import { toDeduplicationKey, requireShortString } from '../access/authorizer.ts'
 import type { Login } from '../access/login.ts';
 import { validateOutgoing } from '../access/outgoing.ts';
 import { parsePayload } from '../access/payload.ts';
-import { isNotDurableError, toAskKey } from '../access/reliable-asks.ts';
+import { isNotDurableError, toFingerprintedKey } from '../access/reliable-asks.ts';
 import { describeExcess, markCausedByLimit, type Limit } from '../limits.ts';
 import { defaultAskTimeoutMs } from '../options.ts';
 import { readView, toViewSource, type ViewRequest } from '../views/view-request.ts';
@@ -153,8 +153,8 @@ export class SessionCalls implements ServingLine {
       const isReliable = kind === 'tell' ? id !== null : reliableName !== undefined;
       const userKey = isReliable ? toDeduplicationKey(user, exposed.method, fields['once']) : undefined;
       const payload = parsePayload(exposed.method, fields['p'], true);
-      const once =
-        userKey !== undefined && kind === 'ask' ? reliableAskKey(toAskKey(userKey, payload)) : userKey;
+      const sentKey = userKey && toFingerprintedKey(userKey, payload);
+      const once = sentKey !== undefined && kind === 'ask' ? reliableAskKey(sentKey) : sentKey;
       this.#throwIfExpired(call);
       ref = await authorizer.authorizeCall(exposed, user, key);
       if (id === null && call.catchUp !== undefined) await call.catchUp.paceTell(ref);

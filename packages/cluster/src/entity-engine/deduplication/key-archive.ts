@@ -5,8 +5,7 @@
 // Every unexpired key is in the stored state, in a stored reply or in a listed window. To ensure that, a window is
 // added to the list before any key is written to it, and stays listed even if that write fails.
 //
-// The same write also adds the keys to the list of the entity's newest keys (see recent-keys.ts). If the store is half
-// full, the keys go only into that list, and into no window.
+// The same write also adds the keys to the list of the entity's newest keys (see recent-keys.ts).
 
 import type { ActorError, Runtime } from '@actor/core';
 import {
@@ -105,7 +104,7 @@ export class KeyArchive implements MovedKeys {
     keptCount: number,
     expiries: KeyExpiries | undefined,
   ): KeyMove | undefined {
-    const { runtime, policy } = this.#options;
+    const { runtime } = this.#options;
     if (this.#isMoving || runtime.monotonicMs() < this.#pausedUntilMs) return undefined;
     if (!this.#recent.isLoaded) {
       // A later write moves the keys. If this read fails, that write starts another.
@@ -122,10 +121,9 @@ export class KeyArchive implements MovedKeys {
     if (last === undefined) return undefined;
     this.#hasMoved = true;
     const times = moved.map((receipt) => expiries?.times.get(receipt));
-    const hasRoom = policy.hasRoomForWindows();
-    const windows = this.#planWindows(hasRoom ? movedKeys : [], expiries);
+    const windows = this.#planWindows(movedKeys, expiries);
     const dueMs = Math.max(...times.map((ms) => ms ?? Infinity));
-    const batch = this.#recent.planWrite(hashes, { dueMs, hasRoom, fittingCount }, runtime);
+    const batch = this.#recent.planWrite(hashes, { dueMs, fittingCount }, runtime);
     const { send = [], consume = [], items = [] } = changes ?? {};
     const movedSet = new Set(moved);
     return {
@@ -150,7 +148,7 @@ export class KeyArchive implements MovedKeys {
           this.#lastMovedKey = keptCount === 0 ? undefined : last;
           batch.onStored();
           this.#lookups.invalidate(moved);
-          state.releaseReceipts?.(moved, !hasRoom);
+          state.releaseReceipts?.(moved);
           for (const receipt of moved) expiries?.forget(receipt);
         }),
     };
@@ -249,7 +247,7 @@ export class KeyArchive implements MovedKeys {
       this.#windows.read(this.#items, this.#options.names(), hashes),
       this.#loadRecent(),
     ]);
-    return hashes.map((hash, position) => values[position] !== false || this.#recent.has(hash));
+    return hashes.map((hash, position) => values[position]?.length !== 0 || this.#recent.has(hash));
   }
 
   async #loadRecent(): Promise<void> {

@@ -7,6 +7,7 @@
 
 import type { ItemPageOptions, StateItems } from '@actor/core/plugin';
 import { ItemNames } from '../collections/item-names.ts';
+import { shortenKeyHash } from '../persistence/key-hashes.ts';
 import type { KeyArchivePolicy } from './key-archive-policy.ts';
 import { KeyFilter } from './key-filter.ts';
 
@@ -17,6 +18,18 @@ const laterPage = { limit: 256, maxBytes: 64_000 };
 /** The scan reads one page for this many keys looked up, so that a short activation doesn't read a long history. */
 const keysPerPage = 8;
 const noFilters: readonly KeyFilter[] = [];
+
+/** Resolves with the values that exist for each group of names. */
+async function getGroups(
+  items: StateItems,
+  groups: readonly (readonly Uint8Array[])[],
+): Promise<Uint8Array[][]> {
+  const names = groups.flat();
+  const values: (Uint8Array | undefined)[] = [];
+  for (let at = 0; at < names.length; at += namesPerReadMax)
+    values.push(...(await items.get(names.slice(at, at + namesPerReadMax))));
+  return groups.map(({ length }) => values.splice(0, length).filter((value) => value !== undefined));
+}
 
 type Policy = Pick<KeyArchivePolicy, 'clock' | 'filterBudget'>;
 
@@ -63,30 +76,21 @@ export class KeyWindows {
     return false;
   }
 
-  /** Resolves with the stored value for each hash, or false. */
-  async read(
-    items: StateItems,
-    names: ItemNames,
-    hashes: readonly string[],
-  ): Promise<(Uint8Array | false)[]> {
+  /** Resolves with the values that are stored under each hash or its shortened form, earliest window first. */
+  async read(items: StateItems, names: ItemNames, hashes: readonly string[]): Promise<Uint8Array[][]> {
     if (!this.#knowsWindows) await this.#findWindows(items, names);
     else if (!this.#isScanned && (this.#keysSincePage += hashes.length) >= keysPerPage)
       // Ignore a failure: the scan only fills the filters, and a later lookup retries the page.
       await this.#scanPage(items, names, laterPage).catch(() => {});
-    const candidates = hashes.filter((hash) => this.mayHave(hash));
     const windows = this.list();
-    const wanted = candidates.flatMap((hash) =>
-      windows.map((dueMs) => names.nameOfDeduplicationKey(dueMs, hash)),
-    );
-    const values: (Uint8Array | undefined)[] = [];
-    for (let at = 0; at < wanted.length; at += namesPerReadMax)
-      values.push(...(await items.get(wanted.slice(at, at + namesPerReadMax))));
-    return hashes.map((hash) => {
-      const at = candidates.indexOf(hash);
-      return (
-        at >= 0 && (values.slice(at * windows.length, (at + 1) * windows.length).findLast(Boolean) ?? false)
+    const namesOf = (hash: string): Uint8Array[] =>
+      windows.flatMap((dueMs) =>
+        [hash, shortenKeyHash(hash)].map((form) => names.nameOfDeduplicationKey(dueMs, form)),
       );
-    });
+    return getGroups(
+      items,
+      hashes.map((hash) => (this.mayHave(hash) ? namesOf(hash) : [])),
+    );
   }
 
   /** Returns the memory of the filters to their budget. Call it when the activation has ended. */

@@ -7,7 +7,7 @@
 
 import type { Runtime } from '@actor/core';
 import type { ItemChange, NewMessage, StateItems } from '@actor/core/plugin';
-import { keyHashLength } from '../persistence/key-hashes.ts';
+import { keyHashLength, seedOf } from '../persistence/key-hashes.ts';
 import { cleanupMessage } from '../collections/item-cleanup.ts';
 import type { ItemNames } from '../collections/item-names.ts';
 
@@ -22,13 +22,20 @@ interface Batch {
   readonly number: number;
   /** The hashes of the keys, concatenated, oldest first. */
   readonly hashes: string;
+  /** A number for each hash. Searching these is many times faster than searching the string. */
+  readonly seeds: readonly number[];
+}
+
+function toBatch(number: number, hashes: string): Batch {
+  const seeds: number[] = [];
+  for (let at = 0; at < hashes.length; at += keyHashLength) seeds.push(seedOf(hashes, at));
+  // The copy has no spare room.
+  return { number, hashes, seeds: seeds.slice() };
 }
 
 interface BatchOptions {
   /** The time by which all of the keys have expired, or Infinity. */
   readonly dueMs: number;
-  /** False if the store is half full. An entity that already retains `recentKeyCount` keys then schedules no cleanup. */
-  readonly hasRoom: boolean;
   /** The number of keys for which the write has room. */
   readonly fittingCount: number;
 }
@@ -57,22 +64,16 @@ export class RecentKeys {
     return this.#batches !== undefined;
   }
 
-  get #isFull(): boolean {
-    const length = (this.#batches ?? []).reduce((sum, { hashes }) => sum + hashes.length, 0);
-    return length >= recentKeyCount * keyHashLength;
-  }
-
   async load(items: StateItems): Promise<void> {
     if (!this.isLoaded)
       await (this.#loading ??= this.#read(items).finally(() => (this.#loading = undefined)));
   }
 
-  /**
-   * Returns true if a batch has the hash. The substring search could match across two adjacent hashes, but that is as
-   * unlikely as a hash collision.
-   */
   has(hash: string): boolean {
-    return this.#batches?.findLast(({ hashes }) => hashes.includes(hash)) !== undefined;
+    const seed = seedOf(hash);
+    for (const { seeds, hashes } of this.#batches ?? [])
+      if (seeds.includes(seed) && hashes.includes(hash)) return true;
+    return false;
   }
 
   /** Returns the newest `count` hashes, oldest first. */
@@ -89,16 +90,12 @@ export class RecentKeys {
   }
 
   /** Plans to add the hashes as a batch. Only one such write may be in flight. */
-  planWrite(
-    moved: readonly string[],
-    { dueMs, hasRoom, fittingCount }: BatchOptions,
-    runtime: Runtime,
-  ): KeyWrite {
+  planWrite(moved: readonly string[], { dueMs, fittingCount }: BatchOptions, runtime: Runtime): KeyWrite {
     // After a load, the state can hold keys that were moved before. They must not be counted twice.
     const added = moved.filter((hash) => !this.has(hash));
     if (added.length === 0) return { send: [], items: [], onStored: () => {} };
     const stored = this.#batches ?? [];
-    const expires = dueMs < Infinity && (hasRoom || !this.#isFull);
+    const expires = dueMs < Infinity;
     const merged = expires || fittingCount < mergedKeysMin ? [] : this.#batchesToMergeWith(added.length);
     const removed = [...this.#batchesDisplacedBy(added.length), ...merged];
     const hashes = [...merged.map((batch) => batch.hashes), ...added].join('');
@@ -115,7 +112,10 @@ export class RecentKeys {
         { name: range.from, value: Buffer.from(hashes) },
       ],
       onStored: () =>
-        void (this.#batches = [...stored.filter((batch) => !removed.includes(batch)), { number, hashes }]),
+        void (this.#batches = [
+          ...stored.filter((batch) => !removed.includes(batch)),
+          toBatch(number, hashes),
+        ]),
     };
   }
 
@@ -149,10 +149,7 @@ export class RecentKeys {
     const options = { limit: recentKeyCount, maxBytes: batchesMaxBytes, reverse: true };
     const page = await items.range(names.keyBatchesRange, options);
     this.#batches = page.items
-      .map(({ name, value }) => ({
-        number: names.numberOfKeyBatch(name),
-        hashes: Buffer.from(value).toString(),
-      }))
+      .map(({ name, value }) => toBatch(names.numberOfKeyBatch(name), Buffer.from(value).toString()))
       .reverse();
   }
 }

@@ -1,5 +1,8 @@
 // Stores the replies of one entity to reliable asks, as items in the same write as the handler's changes. Like archived
-// deduplication keys, replies that expire at the same time form a window, and are removed together.
+// deduplication keys, replies that expire at the same time form a window, and are removed together. A reliable tell
+// whose key the caller chose has an empty reply, so that a repeat with another payload is rejected too.
+//
+// A reply is also the record of its key. A large reply expires earlier, and its key then has a second, small item.
 //
 // Nothing in the state refers to these items, because their keys must outlast a deletion, and a refusal must create no
 // entity. Their names therefore use a fixed generation instead of the entity's, and each activation searches the store
@@ -13,13 +16,14 @@ import {
   type StoredReply,
   toSortedJson,
 } from '@actor/core/internal';
-import { assert, type StateItems, toTaggedJson } from '@actor/core/plugin';
+import { assert, type ItemChange, type StateItems, toTaggedJson } from '@actor/core/plugin';
 import type { StateFormat } from '../persistence/state-format.ts';
 import { ItemNames, replyGeneration } from '../collections/item-names.ts';
 import type { KeyArchivePolicy } from './key-archive-policy.ts';
 import { KeyLookups } from './key-lookups.ts';
 import { KeyWindows } from './key-windows.ts';
 import { parseEntityKey } from '../persistence/entity-key.ts';
+import { shortenKeyHash } from '../persistence/key-hashes.ts';
 import { WindowCleanups } from './window-cleanups.ts';
 import type { ChangeSize } from '../persistence/commit.ts';
 import type { KeyWrite } from './recent-keys.ts';
@@ -37,6 +41,8 @@ export interface EncodedReply {
   /** The hash of the ask's key. */
   readonly hash: string;
   readonly bytes: Uint8Array;
+  /** The item that outlasts a large reply. */
+  readonly keyOnly: Uint8Array | undefined;
   /** The lifetime of the ask's key, if that key expires. */
   readonly lifetimeMs?: number | undefined;
 }
@@ -49,6 +55,8 @@ export interface ReplyItem {
   readonly request: string;
   /** The hash of the request's `subject` header, or empty if it had none. If it is missing, the user is unknown. */
   readonly user?: string;
+  /** Present if the item records only the key, because another item has the reply. */
+  readonly isKeyOnly?: true;
   readonly value?: unknown;
   readonly refusal?: ActorErrorOptions & { readonly message: string };
 }
@@ -57,6 +65,8 @@ export interface ReplyItem {
 export const erasedRequest = '';
 
 const replyMaxBytes = 100_000;
+/** A reply up to this size stays as long as its key, because a second item would take more space. */
+const smallReplyMaxBytes = 200;
 const repliesPerLookupMax = 100;
 
 function requireReplyFits(bytes: number, limitBytes: number, advice = ''): void {
@@ -83,9 +93,9 @@ export class StoredReplies {
   readonly #entityKey: string;
   readonly #items: StateItems;
   readonly #names: ItemNames;
-  readonly #lookups = new KeyLookups<Uint8Array>();
+  readonly #lookups = new KeyLookups<readonly Uint8Array[]>();
   /** The replies whose write has not finished, by deduplication key. */
-  #unwritten: Map<string, Uint8Array> | undefined;
+  #unwritten: Map<string, readonly Uint8Array[]> | undefined;
   readonly #windows: KeyWindows;
   /** The last ask for which `find` found no stored reply. Its handler runs next. */
   #newAsk: Readonly<Record<'receipt' | 'hash' | 'request' | 'user', string>> | undefined;
@@ -125,11 +135,14 @@ export class StoredReplies {
     const request = hashRequest(payload);
     const user = subject === undefined ? '' : shortHash(JSON.stringify([subject]));
     if (found === false) return void (this.#newAsk = { receipt, hash, request, user });
-    const record = this.#context.payloads.decodeEvent(found) as ReplyItem;
-    if (record.request === erasedRequest) return 'erased';
+    const record = found
+      .map((bytes) => this.#context.payloads.decodeEvent(bytes) as ReplyItem)
+      .reduce((best, later) => (later.isKeyOnly === true ? best : later));
+    if (record.request === erasedRequest) return 'no-reply';
     // The key is not scoped to the user. Two clerks who repeat one refund would otherwise pay it twice.
     if (user !== (record.user ?? user)) return 'other-user';
     if (record.request !== request) return 'other-payload';
+    if (record.isKeyOnly === true) return 'no-reply';
     if (record.refusal === undefined) return { value: record.value };
     const { message, ...options } = record.refusal;
     return { error: new ActorError('ACTOR_REFUSED', message, options) };
@@ -156,19 +169,24 @@ export class StoredReplies {
     const { type } = parseEntityKey(this.#entityKey);
     const record: ReplyItem =
       refusal === undefined ? { type, request, user, value } : { type, request, user, refusal };
-    const { payloads } = this.#context;
+    const { payloads, keyPolicy } = this.#context;
     const bytes = payloads.encodePayload(record);
     const storedBytes = payloads.sizeOf(bytes);
     const limitBytes = Math.min(replyMaxBytes, free.countedBytes);
     // Counting may encode the reply again, and the result is never larger than the stored size.
     if (storedBytes > limitBytes) requireReplyFits(payloads.countedBytesOf(record, storedBytes), limitBytes);
     requireReplyFits(storedBytes, free.bytes, ', or raise valueMaxBytes');
-    return { receipt, hash, bytes, lifetimeMs };
+    const expiresEarlier =
+      bytes.length > smallReplyMaxBytes && (lifetimeMs ?? keyPolicy.retentionMs) > keyPolicy.replyRetentionMs;
+    const keyOnly = expiresEarlier
+      ? payloads.encodePayload({ type, request, user, isKeyOnly: true })
+      : undefined;
+    return { receipt, hash, bytes, keyOnly, lifetimeMs };
   }
 
   /** Makes a reply visible to duplicates of its ask while its write is pending. */
   accept({ receipt, bytes }: EncodedReply): void {
-    (this.#unwritten ??= new Map()).set(receipt, bytes);
+    (this.#unwritten ??= new Map()).set(receipt, [bytes]);
   }
 
   /** Drops an accepted reply from memory. If it was not stored, its ask is new again. */
@@ -181,13 +199,18 @@ export class StoredReplies {
   planWrite(replies: readonly EncodedReply[]): KeyWrite {
     const { runtime, keyPolicy } = this.#context;
     const windows: number[] = [];
-    const items = replies.map(({ hash, bytes, lifetimeMs }) => {
+    const items: ItemChange[] = [];
+    const add = (hash: string, value: Uint8Array, lifetimeMs: number | undefined): void => {
       const dueMs = keyPolicy.currentWindowMs(lifetimeMs);
       // The write that stored a window's first item also stored its cleanup.
       if (!this.#windows.isStored(dueMs)) windows.push(dueMs);
       this.#windows.add(dueMs, hash);
-      return { name: this.#names.nameOfDeduplicationKey(dueMs, hash), value: bytes };
-    });
+      items.push({ name: this.#names.nameOfDeduplicationKey(dueMs, hash), value });
+    };
+    for (const { hash, bytes, keyOnly, lifetimeMs } of replies) {
+      add(hash, bytes, keyOnly === undefined ? lifetimeMs : keyPolicy.replyRetentionMs);
+      if (keyOnly !== undefined) add(shortenKeyHash(hash), keyOnly, lifetimeMs);
+    }
     const cleanups = this.#cleanups.plan(windows, this.#names, runtime, keyPolicy.sharedWindows);
     return {
       items,
@@ -206,8 +229,9 @@ export class StoredReplies {
     this.#windows.release();
   }
 
-  #read(receipts: readonly string[], entityId: string): Promise<readonly (Uint8Array | false)[]> {
+  async #read(receipts: readonly string[], entityId: string): Promise<(Uint8Array[] | false)[]> {
     const hashes = receipts.map((receipt) => this.#context.keyPolicy.hasher.hash(entityId, receipt));
-    return this.#windows.read(this.#items, this.#names, hashes);
+    const found = await this.#windows.read(this.#items, this.#names, hashes);
+    return found.map((values) => values.length > 0 && values);
   }
 }

@@ -11,6 +11,7 @@ import { ItemNames, replyGeneration } from '../collections/item-names.ts';
 import { changeOverheadBytes, changesMaxBytes, replyOverheadBytes } from './staged-changes.ts';
 import type { AddedChanges } from '../persistence/commit.ts';
 import { parseEntityKey } from '../persistence/entity-key.ts';
+import { shortenKeyHash } from '../persistence/key-hashes.ts';
 import type { StateStorage } from '../persistence/state-holder.ts';
 import { erasedRequest, type ReplyItem } from '../deduplication/stored-replies.ts';
 
@@ -20,6 +21,8 @@ import { erasedRequest, type ReplyItem } from '../deduplication/stored-replies.t
  */
 const notePrefix = '$replies ';
 export const isErasureNote = (receipt: string): boolean => receipt.startsWith(notePrefix);
+
+const keyOf = (name: Uint8Array): string => shortenKeyHash(ItemNames.parseDeduplicationKey(name).hash);
 
 const repliesPerWriteMax = 400;
 /** The cleanup of a window that is due this soon may run before the write, so the write requests it again. */
@@ -73,9 +76,9 @@ export class ReplyErasure {
     const last = page.items.at(-1);
     if (last !== undefined)
       this.#range = { ...this.#range, from: Buffer.concat([last.name, Uint8Array.of(0)]) };
-    const spared = Buffer.from(note.slice(notePrefix.length), 'hex');
+    const spared = keyOf(Buffer.from(note.slice(notePrefix.length), 'hex'));
     const items = page.items
-      .filter((item) => !spared.equals(item.name) && Buffer.compare(item.value, value) !== 0)
+      .filter((item) => keyOf(item.name) !== spared && Buffer.compare(item.value, value) !== 0)
       .map(({ name }) => ({ name, value }));
     const send = [...new Set(items.map(({ name }) => ItemNames.parseDeduplicationKey(name).dueMs))]
       .filter((dueMs) => dueMs < runtime.wallMs() + writeDelayMaxMs)

@@ -5,6 +5,21 @@ import { shortHash } from '@actor/core/internal';
 /** The number of characters of a hash. */
 export const keyHashLength = 22;
 
+/** The number of characters that a shortened hash retains. Their 72 bits only have to tell one entity's keys apart. */
+export const shortKeyHashLength = 12;
+
+/** Returns the shortened form of a hash, which is padded to the usual length. The previous release doesn't look for it. */
+export const shortenKeyHash = (hash: string): string =>
+  hash.slice(0, shortKeyHashLength).padEnd(keyHashLength, 'A');
+
+/** Returns a small integer for the hash that starts at `start`. It is the same for the hash's shortened form. */
+export function seedOf(hashes: string, start = 0): number {
+  let seed = 0;
+  for (let at = start; at < start + shortKeyHashLength; at += 1)
+    seed = (Math.imul(seed, 131) + hashes.charCodeAt(at)) | 0;
+  return seed;
+}
+
 /** No deduplication key starts with this, because no application message has a name that starts with "$". */
 const hashedKeyPrefix = '$hash ';
 

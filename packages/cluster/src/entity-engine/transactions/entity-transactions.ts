@@ -7,6 +7,7 @@ import {
   type FinishedTransaction,
   isOfPlainAsk,
   isOfQueuedMessage,
+  isOfReliableAsk,
   noIndexError,
   type PendingWrite,
   type ReplyLookup,
@@ -167,7 +168,8 @@ export class EntityTransactions implements TransactionStore {
     if (receipt === undefined || this.#target.entity.changes?.isNewAsk(receipt) !== true) return undefined;
     const { replies, freeItemSize } = this.#target.entity.stager();
     const lifetimeMs = this.#target.state.keyExpiries?.lifetimeMsOf(receipt);
-    return replies.encode(receipt, { value: reply, error: refusal }, freeItemSize, lifetimeMs);
+    const value = isOfReliableAsk(receipt) ? reply : undefined;
+    return replies.encode(receipt, { value, error: refusal }, freeItemSize, lifetimeMs);
   }
 
   #addReceipt(

@@ -86,7 +86,7 @@ export class WriteContent {
 
   addReply(reply: EncodedReply): void {
     this.replies.push(reply);
-    this.#replyBytes += reply.bytes.length + replyOverheadBytes;
+    this.#replyBytes += reply.bytes.length + replyOverheadBytes * (reply.keyOnly === undefined ? 1 : 2);
   }
 
   addStaged(staged: StagedChanges): void {
