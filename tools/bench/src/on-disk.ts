@@ -14,7 +14,11 @@ async function makeDataDir(): Promise<string> {
 /** Runs `work` with its own directory, which is deleted afterwards. */
 export async function inDataDir<T>(work: (dir: string) => Promise<T>): Promise<T> {
   const dir = await makeDataDir();
-  return work(dir).finally(() => rm(dir, { recursive: true }));
+  try {
+    return await work(dir);
+  } finally {
+    await rm(dir, { recursive: true });
+  }
 }
 
 /** Sets up a benchmark with its own directory, which is deleted when the benchmark stops. */

@@ -146,7 +146,7 @@ export const features = {
       Promise.all(refs.map((ref) => inParallel(count, () => ref.ask.add(1, { key: randomUUID() }), 1)));
     await callAll(1);
     const cost = await rig.measure(size, () => callAll(size / callers));
-    for (const client of clients) client.close();
+    await Promise.all(clients.map((client) => client.close()));
     return cost;
   }),
   lock: feature('Contended lock', 10, { K1: 1 }, (rig, size) =>

@@ -92,9 +92,10 @@ export class Load {
 
   async #run(client: Client): Promise<void> {
     try {
-      for (; this.#isRunning; await sleep(client.pauseMs)) {
+      while (this.#isRunning) {
         await client.act(client.turns);
         client.turns += 1;
+        await sleep(client.pauseMs);
       }
     } catch (error) {
       this.#failures.push(`${client.name}, turn ${client.turns}: ${String(error)}`);
