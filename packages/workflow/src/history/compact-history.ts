@@ -136,7 +136,7 @@ const history = record({
 });
 
 const change = record({
-  is: ['entry', 'wait', 'summary', 'times', 'message', 'answer', 'woke', 'told', any],
+  is: ['entry', 'wait', 'summary', 'times', 'message', 'answer', 'woke', 'round', 'starts', any],
   entry: [undefined, entry],
   step: optional,
   wait: [undefined, wait],
@@ -149,6 +149,9 @@ const change = record({
   isAsk: [undefined, true, false],
   receipt: [undefined, receipt],
   isUntold: flag,
+  round: [undefined, round],
+  parent: [undefined, parent],
+  starts: [undefined, starts],
 });
 
 const codecOf = (form: Form): CompactStorage['state'] => ({
