@@ -6,8 +6,8 @@
 // the table lacks, or whose values fit no choice, are stored as an object, so only undefined fields are lost.
 //
 // A list is its length, followed by its elements from the last to the first. A time is its distance from the base, which
-// is the last element of the array. So a growing value changes only at its start if its table begins with the fields that
-// change, and PostgreSQL logs only that part.
+// is the last element of the array. So if a table begins with the fields that change, a growing value retains its end, which
+// a store that logs differences need not write again.
 
 import { assert } from '../errors.ts';
 import { storageCorrupt } from './storage-error.ts';
