@@ -120,6 +120,8 @@ beforeAll(() => {
 beforeAll(async () => {
   await simulation.settle(Promise.all(nodes.map(({ cluster }) => cluster.start())));
   await simulation.advance(5_000);
+  // A cluster whose log is in memory starts with the formats of the previous release.
+  await simulation.settle(nodes[0].cluster.upgrade());
   // A call from another node takes more timers and promises, so the budgets hold for the owner of the active wallet.
   const owner = await simulation.settle(nodes[0].cluster.locate(wallets.get('bob')));
   ({ shows, wallets, purchases, jobs } =
@@ -137,25 +139,25 @@ const budgets = {
     },
     writes: 6,
     reads: 7,
-    indexEntries: 7,
+    indexEntries: 3,
     reminderChanges: 3,
-    logBytes: 18_600,
+    logBytes: 12_600,
   },
   'a job with its own id': {
     operate: (nth) => jobs.get(`job-${nth}`).start(nth),
     writes: 2,
     reads: 1,
-    indexEntries: 6,
+    indexEntries: 4,
     reminderChanges: 2,
-    logBytes: 6_400,
+    logBytes: 2_600,
   },
   '32 jobs that are enqueued concurrently': {
     operate: () => Promise.all(Array.from({ length: 32 }, (_, at) => jobs.enqueue(at))),
     writes: 2,
     reads: 1,
-    indexEntries: 6,
+    indexEntries: 4,
     reminderChanges: 2,
-    logBytes: 14_500,
+    logBytes: 12_200,
   },
   'a transfer through the outbox': {
     operate: () => wallets.get('ada').ask.give({ to: 'bob', cents: 1 }),

@@ -30,6 +30,7 @@ async function setUp() {
     onOutcomeStored: () => {},
     mayActivate: () => ownership.isHeld,
     copy: (value) => ({ copy: value, bytes: 1 }),
+    mayHaveList: async () => false,
     open: (shard, _, index) => index.open(shard),
     send: (_, __, delivery) => void sent.push(delivery),
   });
