@@ -45,10 +45,13 @@ export class UndoPasses {
     const pass = this.#passOf(runId, undoId);
     if ((await pass.status(wait)).state !== 'new') return pass.result(wait);
     const job = await live(this.#logs.get(undoId)).job().get(oneCallOf(wait));
-    return pass.run(
-      { undoPass: { undoId } },
-      { ...wait, subject: job?.plan.startedBy, label: job?.plan.label },
-    );
+    const options = { ...wait, subject: job?.plan.startedBy, label: job?.plan.label };
+    const run = () => pass.run({ undoPass: { undoId } }, options);
+    const progress = await run().catch(ignoring('WORKFLOW_DELETED'));
+    if (progress !== undefined) return progress;
+    // An expired pass still holds the id.
+    await pass.delete(wait).catch(ignoring('WORKFLOW_ACTIVE'));
+    return run();
   }
 
   /** Resolves with undefined if the run has called no entity. */

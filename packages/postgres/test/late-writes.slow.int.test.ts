@@ -66,6 +66,17 @@ test.skipIf(!hasPostgres)(
       await ref.ask.add(10);
       expect(await wallets.count({ where: { cents: cents + 10 } })).toBe(1);
     }
+    // Nor does a late write revive a deleted entity, such as a workflow run.
+    for (const cents of [0, 1, 3]) {
+      const ref = wallets.get(`deleted-${cents}`);
+      for (let left = cents; left > 0; left -= 1) await ref.ask.add(1);
+      holdsNext = true;
+      await expect(ref.ask.add(100)).rejects.toMatchObject({ outcome: 'unknown' });
+      await ref.ask.add(1);
+      await wallets.delete(`deleted-${cents}`);
+      await expect(held()).rejects.toMatchObject({ code: 'ACTOR_LEASE_LOST' });
+      expect(await wallets.exists(`deleted-${cents}`)).toBe(false);
+    }
   },
   60_000,
 );

@@ -169,7 +169,7 @@ describe.each([1, 2])('with %i store(s)', (stores) => {
     expect(world.failures).toEqual(['y', 'z'].map((payload) => ({ to: '1', payload, failure })));
     expect(await world.settle(runs.get('1').result())).toEqual(['a']);
     expect(await world.queued('job/1')).toBe(0);
-    await world.jump(2 * day);
+    for (const days of [2, 6]) await world.jump(days * day);
     expect(await world.stored('1')).toBe('');
   });
 

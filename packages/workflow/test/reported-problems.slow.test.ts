@@ -284,7 +284,7 @@ describe('queues and time', () => {
         expect(await runs.count()).toBe(1);
         await sleep(15_000);
         expect(await runs.count()).toBe(0);
-        expect(await runs.get('1').run('second')).toBe('second');
+        expect(await runs.get('1').run('second', { replace: true })).toBe('second');
       },
     );
   });

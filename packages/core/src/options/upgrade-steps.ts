@@ -21,6 +21,7 @@ export const upgradeSteps = {
   subjects: 'State whose data it is',
   replays: 'Keep a workflow function repeatable',
   branches: 'Expect a run to finish its branches',
+  runIds: 'Reuse a run id with replace',
   stepCalls: 'Give a key to the calls of a step',
 } as const;
 

@@ -131,7 +131,7 @@ export interface RunHandle<M extends WorkflowMessages = WorkflowMessages> extend
   readonly id: string;
   /**
    * Starts the run, and resolves once the start is stored. An id starts only once: repeating the call with
-   * the same input does nothing and returns `started: false`. The return type includes
+   * the same input does nothing and returns `started: false`, by default until seven days after the run's end. The return type includes
    * `void`, so that a function declared as `Promise<void>` can return this promise.
    * @throws WORKFLOW_ID_TAKEN if the run was started with a different input; WORKFLOW_TOO_LARGE;
    * ACTOR_PAYLOAD_INVALID
@@ -192,7 +192,7 @@ export interface RunHandle<M extends WorkflowMessages = WorkflowMessages> extend
    */
   cancel(why?: string, options?: CancelOptions): Promise<RunStatus<StoredResultOf<M>>>;
   /**
-   * Deletes the input, history, messages and result of an ended run, including any copy in its batch.
+   * Deletes the input, history, messages and result of an ended run, including any copy in its batch, and frees its id.
    * Succeeds if there is no such run. Delete its children separately. A child's result stays in its parent's history.
    * @throws WORKFLOW_ACTIVE if the run has not ended and `cancel` is not set; WORKFLOW_STUCK if its undo is stuck.
    */

@@ -39,8 +39,16 @@ export interface Tombstone extends StartCall {
   readonly isErased?: boolean | undefined;
 }
 
+/** All that remains of an expired run or batch whose id the caller has chosen. */
+export interface RememberedStart extends StartCall {
+  readonly endedAs: Tombstone['state'];
+  /** The results of `hashUser` for the user who started the run, and for the key of its parent's step. */
+  readonly user?: string | undefined;
+  readonly parent?: string | undefined;
+}
+
 export interface StartCallLog {
-  readonly current?: StartCall | undefined;
+  readonly current?: StartCall | RememberedStart | undefined;
   /** The tombstones of earlier runs, oldest first. */
   readonly tombstones?: readonly Tombstone[] | undefined;
   /**
@@ -63,6 +71,11 @@ export interface StartCallLog {
  * `new`.
  */
 export const deletedRunStepMarker = 'deleted';
+/** Takes the place of that marker in the indexed fields of an id that is only remembered. */
+export const rememberedIdStepMarker = 'expired';
+
+export const rememberedStartOf = (starts: StartCallLog | undefined): RememberedStart | undefined =>
+  starts?.current !== undefined && 'endedAs' in starts.current ? starts.current : undefined;
 
 export const isTombstoneRow = ({
   state,
@@ -70,7 +83,7 @@ export const isTombstoneRow = ({
 }: {
   readonly state?: unknown;
   readonly step?: unknown;
-}): boolean => state === 'new' && step === deletedRunStepMarker;
+}): boolean => state === 'new' && (step === deletedRunStepMarker || step === rememberedIdStepMarker);
 
 /**
  * A safety margin for how long a retry can still arrive. It covers requests in flight and clock skew between

@@ -64,7 +64,7 @@ export class ChildSteps {
     if (isDeleted === true && findChildOutcome(this.#history, key) === undefined)
       throw new WorkflowError(
         'WORKFLOW_DELETED',
-        `The child "${step.name}" was just deleted, and this run lacks its result. A retry starts it again in a few minutes.`,
+        `The child "${step.name}" was deleted, and this run lacks its result. A retry starts it again once its id is free: in a few minutes, or after delete() if you chose the id.`,
       );
   }
 

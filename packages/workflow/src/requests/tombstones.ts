@@ -1,8 +1,9 @@
 // Turns a run into a tombstone when `keepMs` expires, on `delete()`, or when a new run replaces it. The id is
-// then free for a new call, while retries of earlier calls are still recognized.
+// then free for a new call, while retries of earlier calls are still recognized. By default, an expired run's id
+// that the caller has chosen is remembered instead, and is not free.
 
 import { hasEnded, type History } from '../history/history.ts';
-import { withoutResult, retryGraceMs, liveTombstones, type Tombstone } from '../history/starts.ts';
+import { withoutResult, retryGraceMs, liveTombstones, type RememberedStart, rememberedStartOf, type Tombstone } from '../history/starts.ts';
 import type { RunError, RunStatus } from '../contract/status.ts';
 import { WorkflowError } from '../contract/workflow-error.ts';
 import { expireEarlyMessages } from './early-messages.ts';
@@ -26,6 +27,12 @@ export const getRunToken = ({ first, round }: History): string | undefined => (f
 
 export const listLiveTombstones = ({ journal, nowMs, isExpiryPostponed }: Runner): readonly Tombstone[] =>
   liveTombstones(journal.history.starts, isExpiryPostponed ? -Infinity : nowMs);
+
+/** Returns what remains of the id's expired run or batch, if the id is still taken. */
+export function findRememberedStart({ journal: { history }, host }: Runner): RememberedStart | undefined {
+  const remembered = history.summary.state === 'new' ? rememberedStartOf(history.starts) : undefined;
+  return remembered !== undefined && history.sinceMs + host.keepIdMs > host.node.nowMs ? remembered : undefined;
+}
 
 /**
  * Returns the tombstone of a run that was deleted within the last `ms` milliseconds, or the last minute. Returns
@@ -79,13 +86,13 @@ export function expireIfDue(runner: Runner): void {
   if (host.node.gate.isPaused) return;
   const remaining = expireEarlyMessages(runner);
   if (remaining !== undefined) resetHistory(runner, remaining);
-  const expired = hasEnded(journal.stored.summary) ? buildExpiredHistory(journal.history, host) : undefined;
+  const expired = hasEnded(journal.stored.summary) ? buildExpiredHistory(journal.history, runner) : undefined;
   if (expired === undefined) return;
   resetHistory(runner, expired);
   runner.flush().catch(() => {});
 }
 
-/** Deletes all application data of an id whose run has ended. */
+/** Deletes all application data of an id whose run has ended, and frees the id. */
 export function eraseRunData(runner: Runner): void {
   const { summary, inbox, receipts, starts: before, detachedCalls } = runner.journal.history;
   if (summary.state === 'new' && inbox.length === 0 && before === undefined) return;
@@ -94,7 +101,7 @@ export function eraseRunData(runner: Runner): void {
       { count: detachedCalls.length },
       'removing a run whose unfinished calls will not be retried',
     );
-  const starts = replaceCurrentRunWithTombstone(runner.journal.history, runner.nowMs);
+  const { current: _, ...starts } = replaceCurrentRunWithTombstone(runner.journal.history, runner.nowMs);
   resetHistory(runner, {
     detachedCalls: undefined,
     summary: deletedSummary,

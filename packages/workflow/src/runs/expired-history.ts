@@ -1,15 +1,17 @@
 // Computes what remains of a run that has expired, or is deleted or replaced: its tombstone, and the keys of its calls.
+// If the id is remembered for longer than the run, only hashes remain.
 
 import { copyHistory, emptyHistory, hasEnded, type History, type Summary } from '../history/history.ts';
 import {
   deletedRunStepMarker,
   hashInputs,
   hashUser,
+  liveTombstones,
   retryGraceMs,
   type StartCallLog,
   withTombstone,
 } from '../history/starts.ts';
-import { computeTimes } from './retention.ts';
+import { computeIdExpiryMs, computeTimes } from './retention.ts';
 import type { WorkflowHost } from '../worker/workflow-node.ts';
 
 export const deletedSummary: Summary = { state: 'new', step: deletedRunStepMarker };
@@ -53,18 +55,41 @@ export function replaceCurrentRunWithTombstone(
 }
 
 /**
- * Returns the history that remains of a run whose `keepMs` has expired, even if its end is not stored yet. Returns
- * undefined if the run is still needed, or the store is set to delete it.
+ * Returns the history that remains of a run or batch whose `keepMs` has expired, even if its end is not stored yet. Returns
+ * undefined if it is still needed, or the store is set to delete it.
  */
-export function buildExpiredHistory(history: History, host: WorkflowHost): History | undefined {
-  const { round, summary, sinceMs, deleteMs, isUntold, receipts, evictedReceiptMs, detachedCalls } = history;
-  if (round === undefined || deleteMs !== undefined || !hasEnded(summary) || isUntold === true)
-    return undefined;
-  const { nowMs } = host.node;
-  const expiredMs = sinceMs + host.keepMs;
-  if (expiredMs > nowMs || host.node.gate.isPaused) return undefined;
-  const starts = replaceCurrentRunWithTombstone(history, nowMs, expiredMs);
-  const retained = { summary: deletedSummary, starts, receipts, evictedReceiptMs, detachedCalls };
-  const expired = copyHistory({ ...emptyHistory(), ...retained });
-  return Object.assign(expired, computeTimes(expired, host.keepMs, nowMs, false));
+export function buildExpiredHistory(
+  history: History,
+  run: { readonly id: string; readonly host: WorkflowHost },
+): History | undefined {
+  const { round, seats, summary, sinceMs, deleteMs, isUntold, receipts, evictedReceiptMs, detachedCalls } = history;
+  if (deleteMs !== undefined || !hasEnded(summary) || isUntold === true) return undefined;
+  const { node, keepMs } = run.host;
+  const { nowMs } = node;
+  const expiredMs = sinceMs + keepMs;
+  if (expiredMs > nowMs || node.gate.isPaused) return undefined;
+  const untilMs = computeIdExpiryMs(history, run);
+  const isDrainedBatch = seats !== undefined && (history.starts?.isDrained === true || !seats.includes('left'));
+  if (round === undefined && !(isDrainedBatch && untilMs > nowMs)) return undefined;
+  const retained =
+    untilMs > nowMs
+      ? { sinceMs, starts: rememberStart(history, untilMs, nowMs) }
+      : { starts: replaceCurrentRunWithTombstone(history, nowMs, expiredMs), receipts, evictedReceiptMs };
+  const expired = copyHistory({ ...emptyHistory(), summary: deletedSummary, ...retained, detachedCalls });
+  return Object.assign(expired, computeTimes(expired, run, nowMs, false));
+}
+
+/** The keys of calls are dropped, because a remembered id gives every start and message the same answer. */
+function rememberStart(history: History, untilMs: number, nowMs: number): StartCallLog {
+  const { starts, summary, batch, parent } = history;
+  const first = history.first ?? history.round;
+  const held = liveTombstones(starts, nowMs).filter(({ holder }) => holder !== undefined);
+  const current = {
+    untilMs,
+    digest: starts?.current?.digest ?? hashInputs(batch?.inputs ?? [first?.input]),
+    endedAs: summary.state === 'done' ? 'done' : 'cancelled',
+    ...(first?.startedBy !== undefined && { user: hashUser(first.startedBy) }),
+    ...(parent !== undefined && { parent: hashUser(parent.key) }),
+  } as const;
+  return held.length === 0 ? { current } : { current, tombstones: held };
 }

@@ -11,7 +11,7 @@
 
 import type { CompactStorage, IndexOptions } from '@actor/cluster';
 import { hasEnded } from '../history/history.ts';
-import { isTombstoneRow } from '../history/starts.ts';
+import { isTombstoneRow, rememberedIdStepMarker, rememberedStartOf } from '../history/starts.ts';
 import { poolPrefix } from '../history/step-options.ts';
 import { readHistory, type StoredHistory } from '../history/stored-history.ts';
 import { truncate } from '../history/values.ts';
@@ -20,8 +20,10 @@ import type { RunFields } from '../contract/status.ts';
 
 export const runIndex: IndexOptions<StoredHistory, RunFields> = {
   fields(stored) {
-    const { summary, sinceMs, wakeMs, first, round, schedule, holds = [] } = readHistory(stored);
-    const { state, step, isRecentCall, error, dueMs } = summary;
+    const { summary, sinceMs, wakeMs, first, round, schedule, holds = [], starts, detachedCalls } = readHistory(stored);
+    const { state, isRecentCall, error, dueMs } = summary;
+    const isOnlyRemembered = state === 'new' && rememberedStartOf(starts) !== undefined && detachedCalls === undefined;
+    const step = isOnlyRemembered ? rememberedIdStepMarker : summary.step;
     const isHolding = holds.length > 0 && !hasEnded(summary);
     const { limit, turn } = isHolding ? { limit: poolPrefix, turn: encodeStoredSlots(holds) } : summary;
     return {
@@ -50,5 +52,6 @@ export const runIndex: IndexOptions<StoredHistory, RunFields> = {
 
 export const compactRow: Pick<CompactStorage, 'optionalFields' | 'isUnlisted'> = {
   optionalFields: ['step', 'error', 'due', 'limit', 'turn', 'startedBy', 'label'],
-  isUnlisted: isTombstoneRow,
+  // An export of the previous release omits unlisted states. That release has no use for a remembered id.
+  isUnlisted: (fields, isCompact) => isTombstoneRow(fields) && (isCompact || fields['step'] === rememberedIdStepMarker),
 };

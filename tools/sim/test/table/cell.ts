@@ -86,8 +86,9 @@ export class Cell {
     for (const session of sessions) await session?.sent;
   }
 
-  repeatLate(call: RecordedCall): Promise<void> {
-    call.isRepeatedLate = true;
+  /** @param isLate - True if the call's key or run id may have been forgotten. */
+  repeat(call: RecordedCall, isLate: boolean): Promise<void> {
+    call.isRepeatedLate = isLate;
     return this.#send(call);
   }
 
@@ -146,7 +147,7 @@ export class Cell {
           if (service.call === undefined) throw new ConnectionError('This code lacks the feature.');
           await service.call(call).catch((error: unknown) => {
             // A key can outlast its reply. This error also confirms that the call has taken effect.
-            if (!(call.isRepeatedLate && isActorError(error, 'ACTOR_REPLY_EXPIRED'))) throw error;
+            if (!(call.isRepeatedLate !== undefined && isActorError(error, 'ACTOR_REPLY_EXPIRED'))) throw error;
           });
         });
         call.acknowledgedMs = test.now();

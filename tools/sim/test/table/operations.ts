@@ -158,9 +158,13 @@ export const operations: Readonly<Record<OperationName, Operation>> = {
     title: '40 idle days, and then a retry',
     async run(column) {
       await forEachCell(column, (cell) => cell.stopCalls());
-      for (const days of [2, 38]) await column.test.skip(days * dayMs);
+      for (const days of [2, 3]) await column.test.skip(days * dayMs);
       await forEachCell(column, async (cell) => {
-        for (const user of users) await cell.repeatLate(cell.callsOf(user).at(-1)!);
+        for (const user of users) await cell.repeat(cell.callsOf(user).at(-2)!, false);
+      });
+      for (const days of [3, 32]) await column.test.skip(days * dayMs);
+      await forEachCell(column, async (cell) => {
+        for (const user of users) await cell.repeat(cell.callsOf(user).at(-1)!, true);
         cell.startCalls();
       });
     },

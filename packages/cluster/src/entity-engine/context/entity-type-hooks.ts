@@ -89,8 +89,11 @@ export interface CompactStorage {
   readonly event: ContentCodec;
   /** The indexed fields that a row omits while they are null. A list that begins with one is sparse. */
   readonly optionalFields: readonly string[];
-  /** Returns true if a state with these indexed fields needs no row. Queries may then omit it, but an export has it. */
-  readonly isUnlisted: (fields: AnyFields) => boolean;
+  /**
+   * Returns true if a state with these indexed fields needs no row. Queries may then omit it, but an export has it.
+   * @param isCompact - False before version 9.
+   */
+  readonly isUnlisted: (fields: AnyFields, isCompact: boolean) => boolean;
 }
 
 /** The argument of {@link EntityTypeHooks.beforeRestore}. @experimental */
