@@ -9,7 +9,9 @@ type Removal = (world: World, run: RunHandle<typeof Job.messages>) => Promise<un
 
 const removals: Record<string, { keepMs?: number; remove: Removal; remains?: true }> = {
   'delete()': { remove: (world, run) => world.settle(run.delete()) },
-  'the deletion of its entity': { remove: (world) => world.settle(world.cluster('a').entities(Job).delete('7')) },
+  'the deletion of its entity': {
+    remove: (world) => world.settle(world.cluster('a').entities(Job).delete('7')),
+  },
   'a keepMs of 0': { keepMs: 0, remove: async () => {} },
   'the expiry of its result': { remove: (world) => world.jump(day), remains: true },
   'the expiry of its id': { remove: (world) => world.jump(day).then(() => world.jump(7 * day)) },

@@ -37,7 +37,11 @@ test.each([
   await skip(2);
   await skip(4.9);
   const run = (await world.deploy(job)).get('7');
-  expect(await world.settle(run.start(input))).toEqual({ started: false, state, sinceMs: expect.any(Number) });
+  expect(await world.settle(run.start(input))).toEqual({
+    started: false,
+    state,
+    sinceMs: expect.any(Number),
+  });
   await skip(0.2);
   expect([ran, await world.stored('7')]).toEqual([[input], '']);
   expect(await world.settle(run.start(input))).toMatchObject({ started: true });
@@ -51,7 +55,8 @@ test('a remembered id rejects what needs its result, another input, another user
   await skip(2);
   const plain = world.cluster('a').entities(Job).get('7');
   await expect(world.settle(plain.ask.run('waits'))).rejects.toThrow('WORKFLOW_DELETED');
-  for (const call of [run.run('waits'), run.result()]) expect(await codeOf(call)).toBe('WORKFLOW_DELETED');
+  expect(await codeOf(run.run('waits'))).toBe('WORKFLOW_DELETED');
+  expect(await codeOf(run.result())).toBe('WORKFLOW_DELETED');
   for (const options of [{ subject: 'bob' }, { subject: 'bob', replace: true }])
     expect(await codeOf(run.start('waits', options))).toBe('WORKFLOW_ID_TAKEN');
   expect(await codeOf(run.start('other'))).toBe('WORKFLOW_ID_TAKEN');
@@ -63,7 +68,10 @@ test('a remembered id rejects what needs its result, another input, another user
 
   await world.settle(run.start('waits again', { replace: true }));
   await world.pass(5_000);
-  expect([ran, await world.settle(run.status())]).toMatchObject([['waits', 'waits again'], { state: 'waiting' }]);
+  expect([ran, await world.settle(run.status())]).toMatchObject([
+    ['waits', 'waits again'],
+    { state: 'waiting' },
+  ]);
   expect(await world.settle(runs.count({ where: { state: 'waiting' } }))).toBe(1);
 });
 

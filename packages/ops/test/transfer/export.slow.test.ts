@@ -306,6 +306,23 @@ describe('a workflow run', () => {
     }
   });
 
+  test('that has expired takes its remembered id along', async () => {
+    const source = await start(createStore());
+    await settle(source.reports.get('q3').run(0));
+    source.runtime.jump(2 * 86_400_000);
+    await simulation.advance(20_000);
+    expect(await settle(source.cluster.entities(Report).count())).toBe(0);
+    const { text } = await settle(exportText(source.cluster));
+    await settle(source.cluster.stop());
+    const store = createStore();
+    const importer = await start(store, { maintenance: true });
+    await settle(importText(importer.cluster, text));
+    await settle(importer.cluster.stop());
+    const target = await start(store);
+    expect(await settle(target.reports.get('q3').start(0))).toMatchObject({ started: false, state: 'done' });
+    expect(await settle(target.reports.count())).toBe(0);
+  });
+
   test('of startAll is exported with its batch, which an export of the run alone names', async () => {
     const source = await start(createStore());
     const [short = '', long = ''] = await settle(source.reports.startAll([0, 9], { key: 'night' }));

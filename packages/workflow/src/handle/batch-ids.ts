@@ -38,7 +38,8 @@ export const isEnqueuedId = (id: string): boolean =>
   /^([\da-v]{25}~q|[\da-f]{32}-enqueued|([\da-v]{25}|[\da-f]{32})\/batch-00(\/\d+)?)$/.test(id);
 
 /** Returns true if the id begins with one of `enqueue`. `startAll` uses such an id if it gets no key. */
-export const isGeneratedId = (id: string): boolean => isEnqueuedId(id) || isEnqueuedId(id.split('/', 1)[0] ?? '');
+export const isGeneratedId = (id: string): boolean =>
+  isEnqueuedId(id) || isEnqueuedId(id.split('/', 1)[0] ?? '');
 
 export const isBatchId = (id: string): boolean => /\/batch-\d+$/.test(id);
 

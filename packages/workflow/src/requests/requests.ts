@@ -85,7 +85,8 @@ export function handleResultRequest(
       listLiveTombstones(runner).find((one) => one.token === token),
     );
   const tombstone = recentTombstone(runner);
-  if (tombstone !== undefined || findRememberedStart(runner) !== undefined) return outcomeOfTombstone(runner, tombstone);
+  if (tombstone !== undefined || findRememberedStart(runner) !== undefined)
+    return outcomeOfTombstone(runner, tombstone);
   if (history.schedule !== undefined && !hasEnded(stored.summary))
     throw idTakenError(runner, 'is a schedule and has no result. Use the id of one of its runs');
   if (repliesIfNew === true && history.summary.state === 'new') return { state: 'new', sinceMs: 0 };

@@ -3,7 +3,14 @@
 // that the caller has chosen is remembered instead, and is not free.
 
 import { hasEnded, type History } from '../history/history.ts';
-import { withoutResult, retryGraceMs, liveTombstones, type RememberedStart, rememberedStartOf, type Tombstone } from '../history/starts.ts';
+import {
+  withoutResult,
+  retryGraceMs,
+  liveTombstones,
+  type RememberedStart,
+  rememberedStartOf,
+  type Tombstone,
+} from '../history/starts.ts';
 import type { RunError, RunStatus } from '../contract/status.ts';
 import { WorkflowError } from '../contract/workflow-error.ts';
 import { expireEarlyMessages } from './early-messages.ts';
@@ -31,7 +38,9 @@ export const listLiveTombstones = ({ journal, nowMs, isExpiryPostponed }: Runner
 /** Returns what remains of the id's expired run or batch, if the id is still taken. */
 export function findRememberedStart({ journal: { history }, host }: Runner): RememberedStart | undefined {
   const remembered = history.summary.state === 'new' ? rememberedStartOf(history.starts) : undefined;
-  return remembered !== undefined && history.sinceMs + host.keepIdMs > host.node.nowMs ? remembered : undefined;
+  return remembered !== undefined && history.sinceMs + host.keepIdMs > host.node.nowMs
+    ? remembered
+    : undefined;
 }
 
 /**

@@ -62,14 +62,16 @@ export function buildExpiredHistory(
   history: History,
   run: { readonly id: string; readonly host: WorkflowHost },
 ): History | undefined {
-  const { round, seats, summary, sinceMs, deleteMs, isUntold, receipts, evictedReceiptMs, detachedCalls } = history;
+  const { round, seats, summary, sinceMs, deleteMs, isUntold, receipts, evictedReceiptMs, detachedCalls } =
+    history;
   if (deleteMs !== undefined || !hasEnded(summary) || isUntold === true) return undefined;
   const { node, keepMs } = run.host;
   const { nowMs } = node;
   const expiredMs = sinceMs + keepMs;
   if (expiredMs > nowMs || node.gate.isPaused) return undefined;
   const untilMs = computeIdExpiryMs(history, run);
-  const isDrainedBatch = seats !== undefined && (history.starts?.isDrained === true || !seats.includes('left'));
+  const isDrainedBatch =
+    seats !== undefined && (history.starts?.isDrained === true || !seats.includes('left'));
   if (round === undefined && !(isDrainedBatch && untilMs > nowMs)) return undefined;
   const retained =
     untilMs > nowMs

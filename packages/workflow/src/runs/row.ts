@@ -20,9 +20,20 @@ import type { RunFields } from '../contract/status.ts';
 
 export const runIndex: IndexOptions<StoredHistory, RunFields> = {
   fields(stored) {
-    const { summary, sinceMs, wakeMs, first, round, schedule, holds = [], starts, detachedCalls } = readHistory(stored);
+    const {
+      summary,
+      sinceMs,
+      wakeMs,
+      first,
+      round,
+      schedule,
+      holds = [],
+      starts,
+      detachedCalls,
+    } = readHistory(stored);
     const { state, isRecentCall, error, dueMs } = summary;
-    const isOnlyRemembered = state === 'new' && rememberedStartOf(starts) !== undefined && detachedCalls === undefined;
+    const isOnlyRemembered =
+      state === 'new' && rememberedStartOf(starts) !== undefined && detachedCalls === undefined;
     const step = isOnlyRemembered ? rememberedIdStepMarker : summary.step;
     const isHolding = holds.length > 0 && !hasEnded(summary);
     const { limit, turn } = isHolding ? { limit: poolPrefix, turn: encodeStoredSlots(holds) } : summary;
@@ -53,5 +64,6 @@ export const runIndex: IndexOptions<StoredHistory, RunFields> = {
 export const compactRow: Pick<CompactStorage, 'optionalFields' | 'isUnlisted'> = {
   optionalFields: ['step', 'error', 'due', 'limit', 'turn', 'startedBy', 'label'],
   // An export of the previous release omits unlisted states. That release has no use for a remembered id.
-  isUnlisted: (fields, isCompact) => isTombstoneRow(fields) && (isCompact || fields['step'] === rememberedIdStepMarker),
+  isUnlisted: (fields, isCompact) =>
+    isTombstoneRow(fields) && (isCompact || fields['step'] === rememberedIdStepMarker),
 };

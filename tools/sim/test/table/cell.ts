@@ -147,7 +147,8 @@ export class Cell {
           if (service.call === undefined) throw new ConnectionError('This code lacks the feature.');
           await service.call(call).catch((error: unknown) => {
             // A key can outlast its reply. This error also confirms that the call has taken effect.
-            if (!(call.isRepeatedLate !== undefined && isActorError(error, 'ACTOR_REPLY_EXPIRED'))) throw error;
+            if (!(call.isRepeatedLate !== undefined && isActorError(error, 'ACTOR_REPLY_EXPIRED')))
+              throw error;
           });
         });
         call.acknowledgedMs = test.now();

@@ -160,7 +160,7 @@ export const operations: Readonly<Record<OperationName, Operation>> = {
       await forEachCell(column, (cell) => cell.stopCalls());
       for (const days of [2, 3]) await column.test.skip(days * dayMs);
       await forEachCell(column, async (cell) => {
-        for (const user of users) await cell.repeat(cell.callsOf(user).at(-2)!, false);
+        for (const user of users) await cell.repeat(cell.callsOf(user).at(-1)!, false);
       });
       for (const days of [3, 32]) await column.test.skip(days * dayMs);
       await forEachCell(column, async (cell) => {

@@ -39,7 +39,7 @@ export interface Call {
   readonly outcome: 'stored' | 'lost' | 'unknown';
   /** The operation that has replaced or deleted the call's entity since the call started, and when that was complete. */
   readonly reset?: { readonly by: 'restore' | 'backup' | 'erasure' | 'removal'; readonly atMs: number };
-  /** True if the call was repeated after 40 days, when a reply or a run with the default lifetime is forgotten. */
+  /** True if the call was repeated after 40 days, when its key or run id may be forgotten, and false if only after five. */
   readonly isRepeatedLate?: boolean;
 }
 

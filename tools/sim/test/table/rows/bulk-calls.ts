@@ -36,7 +36,7 @@ const isUndone = ({ number }: Call): boolean => number % 3 === 1;
 function timesShown(call: Call): Bounds {
   if (isUndone(call)) return [0, call.outcome === 'stored' ? 0 : 1];
   if (call.reset?.by === 'removal') return [0, 1];
-  // The call is deduplicated by its run's id, which can start again after `keepMs`.
+  // The call is deduplicated by its run's id, which can start again after a week.
   return call.isRepeatedLate === true ? [1, 2] : timesStored(call);
 }
 
@@ -64,7 +64,8 @@ export const bulkCalls: Row = {
         async call(call) {
           const { user, id, text, number } = call;
           await campaigns.get(id).start({ where: { owner: user }, payload: text }, { subject: user });
-          if (!isUndone(call)) return;
+          // After some days, the id is still taken, but its run can't be undone.
+          if (!isUndone(call) || call.isRepeatedLate === false) return;
           // Every other undo interrupts its run.
           await sleepOn(cluster, (number % 2 === 0 ? 2_000 : 500) / scale);
           await campaigns.undo(id);
