@@ -12,16 +12,15 @@ import {
   type Topic,
   type User,
 } from '@actor/core';
-import { requireText } from '@actor/core/plugin';
+import { attachEndpoint, refuseUpgrade, requireText } from '@actor/core/plugin';
 import { type ActorExposure, Exposures, type TopicExposure } from './access/exposures.ts';
 import { toFailure, shuttingDownError, unavailable } from './access/failures.ts';
 import { TrustedProxies } from './access/remote-address.ts';
 import { createContext, type GatewayNode } from './context.ts';
 import { respondWithFailure } from './http/responses.ts';
-import { attach } from './http/attach.ts';
 import type { Route } from './http/requests.ts';
 import { isServerClosing, onServerClose, serverOf } from './http/server-close.ts';
-import { refuseUpgrade, Sockets } from './http/sockets.ts';
+import { Sockets } from './http/sockets.ts';
 import { type GatewayOptions, gatewayOptions, type Settings } from './options.ts';
 import { GatewayService } from './service.ts';
 
@@ -92,7 +91,7 @@ export class Gateway<U extends User = User> implements NodePart<GatewayNode> {
    */
   attach(server: Pick<Server, 'emit' | 'on' | 'off' | 'listenerCount'>): this {
     onServerClose(server, this.#moveClientsOffClosingServers);
-    attach(server, {
+    attachEndpoint(server, {
       owns: (request) => this.#matchRoute(request) !== undefined,
       handle: (request, response) => this.handle(request, response),
       upgrade: (request, socket, head) => this.upgrade(request, socket, head),

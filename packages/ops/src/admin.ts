@@ -7,7 +7,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { AddressInfo } from 'node:net';
 import type { NodePart, PartContext } from '@actor/cluster';
 import { ActorError, type Authenticate, type Runtime, systemRuntime } from '@actor/core';
-import { closeWithConnection } from '@actor/core/internal';
+import { trackResponse, whenResponsesSent } from '@actor/core/internal';
 import {
   consoleLogger,
   assertPrivateSecrets,
@@ -169,6 +169,7 @@ export class Admin implements NodePart<AdminNode> {
   readonly #devModeSettings: Development | undefined;
   #consolePage: Promise<AdminResponse> | undefined;
   #server: Server | undefined;
+  #runtime: Runtime | undefined;
   #auditLog: AuditLog | undefined;
 
   /**
@@ -225,15 +226,23 @@ export class Admin implements NodePart<AdminNode> {
       });
     }
     this.#server = server;
+    this.#runtime = runtime;
     this.#auditLog = auditLog;
   }
 
-  async stop(): Promise<void> {
+  /** Closes the endpoint. Finished responses get until the deadline to reach their clients. */
+  async stop({ deadlineMs }: { readonly deadlineMs: number } = { deadlineMs: 1_000 }): Promise<void> {
     const server = this.#server;
     this.#server = undefined;
     if (server === undefined) return;
     this.#auditLog?.close();
     const closed = new Promise((resolve) => server.close(resolve));
+    const limits = {
+      runtime: this.#runtime ?? systemRuntime(),
+      timeoutMs: deadlineMs * 0.9,
+      onTimeout: () => {},
+    };
+    await withTimeout(whenResponsesSent(server), limits);
     server.closeAllConnections();
     await closed;
   }
@@ -244,7 +253,7 @@ export class Admin implements NodePart<AdminNode> {
   }
 
   async #serve(endpoint: EndpointContext, request: IncomingMessage, response: ServerResponse): Promise<void> {
-    closeWithConnection(response);
+    trackResponse(response);
     const result = await this.#route(endpoint, request).catch((error: unknown) =>
       textResponse(500, `${messageOf(error)}\n`),
     );

@@ -94,3 +94,17 @@ test('at the deadline of requests, an unanswered one gets 504, an open one break
   ]);
   await expect(stream.text()).rejects.toThrow('terminated');
 });
+
+test('a finished response that its client has yet to read is sent in full', async () => {
+  const { server, component, timers, url, client } = await startWithUpgradedConnection();
+  client.destroy();
+  const replied = fetch(url);
+  const [, response] = (await once(server, 'request')) as [unknown, ServerResponse];
+  response.end(Buffer.alloc(30_000_000));
+  const reply = await replied;
+  const stopping = component.stop({ deadlineMs: 4_000 });
+  timers.get(2_000)?.();
+  expect(component.inspect()).toMatchObject({ requests: 1 });
+  expect((await reply.arrayBuffer()).byteLength).toBe(30_000_000);
+  await stopping;
+});

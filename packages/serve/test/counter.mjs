@@ -35,10 +35,12 @@ await serve(app, {
   readinessPath: '/ready',
   admin: { notReadyReason: () => notReadyReason },
   gateway: ({ counters }) =>
-    gateway({ authenticate: () => ({ subject: 'ada' }) }).expose(Counter, {
-      messages: ['add'],
-      to: ({ user }) => counters.get(user.subject),
-    }),
+    Object.entries({ actors: 'ada', staff: 'bob' }).map(([name, subject]) =>
+      gateway({ name, path: `/${name}`, authenticate: () => ({ subject }) }).expose(Counter, {
+        messages: ['add'],
+        to: ({ user }) => counters.get(user.subject),
+      }),
+    ),
   routes: ({ counters, cluster, deps }) => {
     const replies = {
       '/add': () => counters.get('ada').ask.add(1),

@@ -18,6 +18,9 @@ test('a process serves its routes, gateway and admin endpoint, and keeps its dat
   expect(await (await fetch(`http://127.0.0.1:${ports().PORT}/actors/call/counter/add`, call)).json()).toBe(
     11,
   );
+  expect(await (await fetch(`http://127.0.0.1:${ports().PORT}/staff/call/counter/add`, call)).json()).toBe(
+    10,
+  );
   expect(await get('/bad-id')).toBe('400 {"code":"ACTOR_CONFIG_INVALID"}');
   expect(await get('/bug')).toBe('500 Internal Server Error');
 

@@ -5,6 +5,7 @@ import type { IncomingMessage, Server } from 'node:http';
 import type { Duplex } from 'node:stream';
 import type { ClusterManager, NodePart, PartContext } from '@actor/cluster';
 import type { Logger, Runtime } from '@actor/core';
+import { attachEndpoint, refuseUpgrade } from '@actor/core/plugin';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { Bridge, type SocketTarget } from './bridge.ts';
 import { defaultLimits, type SocketLimits } from './limits.ts';
@@ -49,9 +50,9 @@ export class SocketServer implements NodePart<ClusterManager> {
   }
 
   attach(server: Server): void {
-    server.on('upgrade', (request: IncomingMessage, stream: Duplex, head: Buffer) => {
-      if (request.url?.startsWith(this.#options.path)) void this.#upgrade(request, stream, head);
-      else if (server.listenerCount('upgrade') === 1) reject(stream, '404 Not Found');
+    attachEndpoint(server, {
+      owns: ({ url }) => url?.startsWith(this.#options.path) === true,
+      upgrade: (request, stream, head) => this.#upgrade(request, stream, head),
     });
   }
 
@@ -75,19 +76,22 @@ export class SocketServer implements NodePart<ClusterManager> {
   }
 
   async #upgrade(request: IncomingMessage, stream: Duplex, head: Buffer): Promise<void> {
-    if (this.#running === undefined || this.#isDraining) return reject(stream, '503 Service Unavailable');
+    if (this.#running === undefined || this.#isDraining) return refuseAsUnavailable(stream);
     const { bridge, runtime, logger } = this.#running;
-    if (!this.#isAllowedOrigin(request)) return reject(stream, '403 Forbidden');
+    if (!this.#isAllowedOrigin(request))
+      return refuseUpgrade(stream, '403 Forbidden', 'This origin is not allowed.');
     if (this.#streams.size >= this.#limits.socketsMax) {
       logger.warn({ socketsMax: this.#limits.socketsMax }, 'rejected a socket, because the node is full');
-      return reject(stream, '503 Service Unavailable');
+      return refuseAsUnavailable(stream);
     }
     this.#streams.add(stream);
-    stream.on('error', () => stream.destroy()).on('close', () => this.#streams.delete(stream));
-    const timer = runtime.after(this.#limits.timeoutMs, () => reject(stream, '504 Gateway Timeout'));
+    stream.on('close', () => this.#streams.delete(stream));
+    const timer = runtime.after(this.#limits.timeoutMs, () =>
+      refuseUpgrade(stream, '504 Gateway Timeout', 'Routing the socket has timed out.'),
+    );
     try {
       const target = await this.#options.route(new URL(`http://host${request.url}`), request);
-      if (this.#isDraining) return reject(stream, '503 Service Unavailable');
+      if (this.#isDraining) return refuseAsUnavailable(stream);
       this.#server.handleUpgrade(request, stream, head, (client) => {
         client.on('error', (error) =>
           logger.info({ err: error }, 'closed a socket that sent an invalid frame'),
@@ -100,7 +104,7 @@ export class SocketServer implements NodePart<ClusterManager> {
       });
     } catch (error) {
       logger.error({ err: error }, 'failed to route a socket');
-      reject(stream, '500 Internal Server Error');
+      refuseUpgrade(stream, '500 Internal Server Error', 'Routing the socket has failed.');
     } finally {
       timer.cancel();
     }
@@ -126,7 +130,5 @@ function countPartialFrames(client: WebSocket, stream: Duplex, budget: ReceiveBu
   client.on('message', release).on('close', release);
 }
 
-function reject(stream: Duplex, status: string): void {
-  stream.on('error', () => stream.destroy());
-  stream.end(`HTTP/1.1 ${status}\r\nConnection: close\r\nContent-Length: 0\r\n\r\n`, () => stream.destroy());
-}
+const refuseAsUnavailable = (stream: Duplex): void =>
+  refuseUpgrade(stream, '503 Service Unavailable', 'This node accepts no sockets at the moment.');

@@ -5,6 +5,7 @@ import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { cutCode, subprotocol } from '@actor/client/wire';
 import type { Timer } from '@actor/core';
+import { refuseUpgrade } from '@actor/core/plugin';
 import { type RawData, WebSocket, WebSocketServer } from 'ws';
 import { closeCodes, type Connection, type ConnectionListener, highWaterMarkBytes } from '../connection.ts';
 import type { GatewayContext } from '../context.ts';
@@ -223,14 +224,4 @@ export class Sockets {
     const isOpen = [...this.#openConnections].some(({ socket }) => socket.readyState === WebSocket.OPEN);
     this.#pingTimer = isOpen ? this.#schedulePing() : undefined;
   }
-}
-
-/**
- * Rejects a WebSocket upgrade with an HTTP error response.
- * @param status - The status code and reason phrase, such as `403 Forbidden`.
- */
-export function refuseUpgrade(stream: Duplex, status: string, message: string): void {
-  const head = `HTTP/1.1 ${status}\r\nconnection: close\r\ncontent-type: text/plain\r\ncontent-length: ${message.length + 1}`;
-  stream.on('error', onError);
-  stream.end(`${head}\r\n\r\n${message}\n`, () => stream.destroy());
 }
