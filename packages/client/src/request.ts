@@ -59,6 +59,8 @@ export type RetryBackoff = (error: unknown) => Promise<void>;
 /** The maximum retry delay. The delay doubles with each attempt. */
 const backoffMaxMs = 2_000;
 const overloadBackoffMinMs = 5_000;
+/** A retry with less time could only time out, which would hide the real error. */
+const attemptMinMs = 10;
 
 /** Creates a retry function with exponential backoff, which gives up at `deadlineMs`. */
 export function createRetryBackoff(
@@ -99,5 +101,6 @@ export function createRetryBackoff(
       statusListeners?.add(wakeIfClosed);
       signal?.addEventListener('abort', wake);
     });
+    if (!signal?.aborted && deadlineMs - runtime.monotonicMs() < attemptMinMs) throw error;
   };
 }

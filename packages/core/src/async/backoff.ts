@@ -11,6 +11,13 @@ export interface Backoff {
   readonly maxMs: number;
 }
 
+/**
+ * The least time with which a retry starts. With less it could only time out, which would hide the real error and make
+ * the outcome unknown.
+ * @experimental
+ */
+export const attemptMinMs = 10;
+
 /** The largest exponent for which a power of two is finite. Without this cap, a `minMs` of 0 would eventually yield `NaN`. */
 const exponentMax = 1_023;
 

@@ -2,6 +2,7 @@
 // can't help.
 
 import { PendingAsk } from './ask.ts';
+import { attemptMinMs } from '../async/backoff.ts';
 import { reliableOptions } from '../contract/call-options.ts';
 import { Envelope, reliableAskKey } from '../contract/envelope.ts';
 import { ActorError, isActorError, type Outcome } from '../errors.ts';
@@ -14,7 +15,15 @@ import { Method } from '../contract/method.ts';
 import type { ReliableOptions } from '../contract/ref.ts';
 import { type GeneratedKey, stepKeyTimeoutMs } from '../contract/reply.ts';
 import { withOwnBytes } from '../values/copies.ts';
-import { mayFareBetter, overloadBackoffMs, pauseUnlessStopped, waitBeforeRetry } from './retry.ts';
+import {
+  fullMailboxOf,
+  lastRealError,
+  mayFareBetter,
+  overloadBackoffMs,
+  pauseUnlessStopped,
+  waitBeforeRetry,
+  waitForRoom,
+} from './retry.ts';
 import { startStopwatch } from './stopwatch.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import { keyedCallHandler, type KeyedCallHandler } from '../runtime/system-keyed-calls.ts';
@@ -131,28 +140,40 @@ async function sendWithRetries(
     });
   let outcome: Outcome = 'none';
   let rejections = 0;
+  let failure: ActorError | undefined;
+  let fullMailbox: string | undefined;
+  const giveUp = (tries: number): ActorError =>
+    unacknowledgedError(recipient.address, method, { timeoutMs, tries, outcome, cause: failure });
   for (let tries = 1; ; tries += 1) {
     const sinceSentMs = startStopwatch(runtime);
+    const waitedFor = fullMailbox;
+    fullMailbox = undefined;
+    let waiting: Promise<void>;
     try {
       return await send();
     } catch (error) {
+      fullMailbox = fullMailboxOf(error);
       if (!isActorError(error) || error === signal?.reason) throw error;
       // These errors come from the stored reply, so they also describe all earlier attempts.
       if ((isAsk && error.code === 'ACTOR_REFUSED') || error.code === 'ACTOR_KEY_REUSED') throw error;
       if (error.outcome === 'unknown') outcome = 'unknown';
       if (outcome === 'unknown' && generated !== stepKey) ageMs ??= sinceSentMs;
-      if (remainingMs() === 0)
-        throw unacknowledgedError(recipient.address, method, { timeoutMs, tries, outcome, cause: error });
+      failure = lastRealError(failure, error, sinceSentMs(), timeoutMs);
       const maySend = !kernel.stopped && tenure?.isHeld !== false;
+      if (remainingMs() === 0) throw giveUp(tries);
       if (!maySend || !mayFareBetter(error, recipient)) throw withOutcome(error, outcome);
       if (isOverloadedError(error)) {
         const waitMs = overloadBackoffMs((rejections += 1), timeoutMs, remainingMs(), runtime.random());
         if (waitMs === undefined) throw withOutcome(error, outcome);
-        await pauseUnlessStopped(kernel, waitMs, signal);
-        continue;
-      }
+        waiting = pauseUnlessStopped(kernel, waitMs, signal);
+      } else if (fullMailbox === undefined) waiting = waitBeforeRetry(kernel, tries, remainingMs(), signal);
+      else waiting = waitForRoom(kernel, fullMailbox, tries, remainingMs(), signal);
+    } finally {
+      if (waitedFor !== undefined && waitedFor !== fullMailbox)
+        kernel.retryQueues.get(waitedFor)?.recordAdmission();
     }
-    await waitBeforeRetry(kernel, tries, remainingMs(), signal);
+    await waiting;
+    if (remainingMs() < attemptMinMs) throw giveUp(tries);
   }
 }
 

@@ -4,6 +4,7 @@
 import { isActorError } from '../errors.ts';
 import type { Recipient } from '../contract/recipient.ts';
 import type { Kernel } from '../kernel/kernel.ts';
+import { attemptMinMs } from '../async/backoff.ts';
 import { mayFareBetter, waitBeforeRetry, retryDelayMaxMs } from './retry.ts';
 import type { Tenure } from '../kernel/tenure.ts';
 
@@ -104,7 +105,7 @@ export class ResumedStream implements AsyncIterableIterator<unknown> {
     await waitBeforeRetry(kernel, this.#attemptCount, remainingMs(), signal, this.#endController.signal);
     if (this.#endController.signal.aborted) return;
     signal?.throwIfAborted();
-    if (!maySend() || remainingMs() <= 0) this.#fail(error);
+    if (!maySend() || remainingMs() < attemptMinMs) this.#fail(error);
     this.#openedAtMs = runtime.monotonicMs();
     this.#currentStream = open(resume(this.#lastValue), untilMs - this.#openedAtMs);
   }

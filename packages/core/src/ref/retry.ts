@@ -2,7 +2,8 @@
 
 import { backoffMs, withJitter } from '../async/backoff.ts';
 import { pause } from '../async/pause.ts';
-import type { ActorError } from '../errors.ts';
+import { RetryQueue } from '../async/retry-queue.ts';
+import { type ActorError, isActorError } from '../errors.ts';
 import type { Recipient } from '../contract/recipient.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 
@@ -43,6 +44,26 @@ export function overloadBackoffMs(
 }
 
 /**
+ * Returns the error that explains the failure of all attempts. A timeout doesn't if earlier attempts, which failed for
+ * another reason, have used up most of the time.
+ * @param attemptMs - the time that the last attempt had
+ * @experimental
+ */
+export function lastRealError<E>(earlier: E | undefined, last: E, attemptMs: number, timeoutMs: number): E {
+  return isActorError(last, 'ACTOR_ASK_TIMEOUT') && attemptMs < timeoutMs / 2 ? (earlier ?? last) : last;
+}
+
+/** Returns the address of the actor whose mailbox has rejected the message, if that is what the error says. */
+export function fullMailboxOf(error: unknown): string | undefined {
+  if (!isActorError(error, 'ACTOR_MAILBOX_FULL')) return undefined;
+  const { actor, isBackpressure, isOverloaded } = error.details;
+  return typeof actor === 'string' && isBackpressure !== true && isOverloaded !== true ? actor : undefined;
+}
+
+const retryDelayMs = (attempts: number, random: number): number =>
+  withJitter(backoffMs({ minMs: retryDelayMinMs, maxMs: retryDelayMaxMs }, attempts), random);
+
+/**
  * Waits for the backoff after `attempts` attempts, but at most `remainingMs`. It returns early if a signal
  * aborts or the system stops.
  */
@@ -52,12 +73,28 @@ export function waitBeforeRetry(
   remainingMs: number,
   ...signals: readonly (AbortSignal | undefined)[]
 ): Promise<void> {
-  const { runtime } = kernel;
-  const waitMs = withJitter(
-    backoffMs({ minMs: retryDelayMinMs, maxMs: retryDelayMaxMs }, attempts),
-    runtime.random(),
-  );
+  const waitMs = retryDelayMs(attempts, kernel.runtime.random());
   return pauseUnlessStopped(kernel, Math.min(waitMs, remainingMs), ...signals);
+}
+
+/** Like {@link waitBeforeRetry}, but waits in turn with the other callers that the actor's mailbox has rejected. */
+export async function waitForRoom(
+  { runtime, retryAbortControllers, retryQueues }: Kernel,
+  actor: string,
+  attempts: number,
+  remainingMs: number,
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  const queue = retryQueues.get(actor) ?? new RetryQueue(runtime, () => retryQueues.delete(actor));
+  retryQueues.set(actor, queue);
+  const wait = new AbortController();
+  // The default reason is an error, whose stack is costly.
+  const release = (): void => wait.abort(true);
+  queue.add(release, retryDelayMs(attempts, runtime.random()));
+  retryAbortControllers.add(wait);
+  await pause(runtime, remainingMs, signal, wait.signal);
+  retryAbortControllers.delete(wait);
+  queue.delete(release);
 }
 
 /** Waits for `ms`. It returns early if a signal aborts or the system stops. */

@@ -23,7 +23,8 @@ import { aboutEntity } from '../runtime/logger.ts';
 import { PendingAsk } from './ask.ts';
 import { Group } from './group.ts';
 import { RefHandle } from './ref-handle.ts';
-import { mayFareBetter, waitBeforeRetry } from './retry.ts';
+import { attemptMinMs } from '../async/backoff.ts';
+import { lastRealError, mayFareBetter, waitBeforeRetry } from './retry.ts';
 import { StreamCall } from './stream-call.ts';
 
 /** The number of frames that may be in flight. A slower reader gets one patch for all the values that it skips. */
@@ -87,6 +88,7 @@ export class ViewReader {
     const { runtime, askTimeoutMs } = this.#kernel;
     const { timeoutMs = askTimeoutMs, signal } = askOptions.read(options);
     const deadlineMs = runtime.monotonicMs() + timeoutMs;
+    let failure: unknown;
     for (let attempts = 1, remainingMs = timeoutMs; ; attempts += 1) {
       try {
         const frame = (await this.#ask(this.#methods.get, remainingMs, signal)) as ViewFrame;
@@ -94,10 +96,11 @@ export class ViewReader {
       } catch (error) {
         // An actor that has failed to start would most likely fail again, and the caller needs to see why.
         if (!this.#mayRetry(error) || isActorError(error, 'ACTOR_REMOTE')) throw error;
+        failure = lastRealError(failure, error, remainingMs, timeoutMs);
         await waitBeforeRetry(this.#kernel, attempts, deadlineMs - runtime.monotonicMs(), signal);
         signal?.throwIfAborted();
         remainingMs = deadlineMs - runtime.monotonicMs();
-        if (remainingMs <= 0) throw error;
+        if (remainingMs < attemptMinMs) throw failure;
       }
     }
   }

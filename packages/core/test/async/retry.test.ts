@@ -37,3 +37,8 @@ test('retry makes no further attempt after its signal has aborted', async () => 
   };
   await expect(succeedAt(2, { signal: controller.signal, delayMs })).rejects.toThrow('stopped');
 });
+
+test('retry starts no attempt that its deadline leaves no time for, and rejects with the last error', async () => {
+  await expect(succeedAt(3, { untilMs: 305 })).rejects.toThrow('attempt 2 failed');
+  expect(await succeedAt(3, { untilMs: 400 })).toBe(300);
+});

@@ -17,6 +17,7 @@ import {
   type Runtime,
 } from '@actor/core';
 import {
+  attemptMinMs,
   checkedProposeOptions,
   pause,
   type PendingRequest,
@@ -297,12 +298,14 @@ export class GroupClient implements ConsensusGroup {
           if (leaderTracker.status === 'stopped') throw stoppedError(outcome);
           if (!isTransient(error) || (outcome === 'unknown' && !isIdempotent))
             throw this.#withRootCause(withOutcome(error, outcome));
-          if (runtime.monotonicMs() + retryDelayMs >= untilMs)
-            throw this.#withRootCause(noQuorumError(error.message, outcome, error));
+          if (runtime.monotonicMs() + retryDelayMs < untilMs) {
+            await pause(runtime, retryDelayMs * (0.5 + runtime.random()), signal);
+            signal?.throwIfAborted();
+            timeout = { timeoutMs: untilMs - runtime.monotonicMs(), signal };
+            if (timeout.timeoutMs >= attemptMinMs) continue;
+          }
+          throw this.#withRootCause(noQuorumError(error.message, outcome, error));
         }
-        await pause(runtime, retryDelayMs * (0.5 + runtime.random()), signal);
-        signal?.throwIfAborted();
-        timeout = { timeoutMs: Math.max(1, untilMs - runtime.monotonicMs()), signal };
       }
     } finally {
       this.#pendingBytes -= bytes;

@@ -1,7 +1,7 @@
 // Commits one command to the log of the replicated state store, retrying across leader changes.
 
 import { ActorError, type ConsensusGroup, isActorError, type Outcome } from '@actor/core';
-import { assert, pause, type StateLimits, type StateStoreContext } from '@actor/core/plugin';
+import { assert, attemptMinMs, pause, type StateLimits, type StateStoreContext } from '@actor/core/plugin';
 import { decodeResult, type CommandResult } from './state-codec.ts';
 
 export type ProposalContext = Pick<StateStoreContext, 'runtime'>;
@@ -40,9 +40,8 @@ export async function propose(
   let outcome = before;
   // The option costs a full validation, so only an entry that needs it has it.
   const raised = entry.length > (group.proposalMaxBytes ?? Infinity) ? { maxBytes } : undefined;
-  for (;;) {
+  for (let timeoutMs = writeTimeoutMs; ;) {
     try {
-      const timeoutMs = untilMs - runtime.monotonicMs();
       const receipt = await group.propose(entry, { timeoutMs, signal, ...raised });
       assert(receipt.kind === 'committed', 'a total-order consensus returns a committed result');
       return [decodeResult(receipt.result), outcome];
@@ -55,8 +54,10 @@ export async function propose(
       // would just be rejected again.
       const isTransient = error.retryable && outcome === 'unknown';
       if (!isTransient || nextAttemptMs >= untilMs) throw withOutcome(error, outcome);
+      await pause(runtime, proposalRetryMs, signal);
+      timeoutMs = untilMs - runtime.monotonicMs();
+      if (timeoutMs < attemptMinMs) throw withOutcome(error, outcome);
     }
-    await pause(runtime, proposalRetryMs, signal);
   }
 }
 
