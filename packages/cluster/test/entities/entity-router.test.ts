@@ -25,7 +25,7 @@ const host = {
   protocol: protocol('cart', {}),
   find: () => undefined,
   localPayloads: { receive: (_entity: unknown, envelope: Envelope) => envelope },
-  hasActivations: () => true,
+  holdsLeavingShard: () => true,
 };
 
 /** Creates a router whose entities have no owner until `assignOwner` is called. */

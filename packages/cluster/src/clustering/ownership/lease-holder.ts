@@ -5,6 +5,7 @@ import { ActorError, isActorError, type Metadata } from '@actor/core';
 import { clockDriftMax, pause } from '@actor/core/plugin';
 import { completesWithin } from '../../primitives/shutdown.ts';
 import { DuplicateDetector, type DuplicateDetectorOptions } from './duplicate-process.ts';
+import { commitIdempotent } from './idempotent-command.ts';
 import { LeaseRenewer, type LeaseRenewerOptions } from './lease-renewer.ts';
 import { shardCountError } from './observed-ownership.ts';
 import type { RegistrationResult } from './shard-table.ts';
@@ -46,6 +47,12 @@ interface Registration {
 
 /** Limits the size of a registration, because an application can compute the names of its collections. */
 const formatsPerTypeMax = 64;
+
+/**
+ * `leave` is retried for this long, or for a longer lease. By then a leader has evicted the host anyway, and without a
+ * quorum, as when a whole cluster stops, no attempt can succeed.
+ */
+const leaveTimeoutMinMs = 5_000;
 
 const isCollection = (format: string): format is `collection:${string}` => format.startsWith('collection:');
 
@@ -220,7 +227,7 @@ export class LeaseHolder {
   }
 
   async #withdraw(): Promise<void> {
-    const { consensus, runtime, leaseMs } = this.#options;
+    const { runtime, leaseMs } = this.#options;
     const { signal } = this.#stopController;
     const host = this.id;
     if (host === undefined) return;
@@ -232,22 +239,22 @@ export class LeaseHolder {
     if (signal.aborted) return;
     const command = { do: 'leave', host, isWithdrawal: true } satisfies TableCommand;
     // If the proposal fails, the leader evicts the host.
-    await consensus.propose(encode(command), { signal }).catch(() => {});
+    await commitIdempotent(this.#options, command, { signal }).catch(() => {});
   }
 
-  /**
-   * Removes this node from the shard table. Call it after all entities have stopped.
-   * @param waitMs - how long to wait for a registration in flight, whose result has the host id to remove
-   */
-  async leave(waitMs: number): Promise<void> {
+  /** Removes this node from the shard table, with retries that end by `untilMs`. Call it after all entities have stopped. */
+  async leave(untilMs: number): Promise<void> {
     const { consensus, runtime, leaseMs, isWithdrawn } = this.#options;
+    const remainingMs = (): number => untilMs - runtime.monotonicMs();
+    // The result of a registration in flight has the host id to remove.
     const pending = this.id === undefined ? this.#pendingRegistration : undefined;
     if (pending !== undefined && consensus.leader() !== undefined && isWithdrawn?.() !== true)
       // After a lease, the leader evicts the host anyway.
-      await completesWithin(runtime, Math.min(waitMs, leaseMs), () => pending.catch(() => {}));
-    const id = this.id;
+      await completesWithin(runtime, Math.min(remainingMs() / 2, leaseMs), () => pending.catch(() => {}));
+    const host = this.id;
     this.stop();
-    if (id !== undefined) await consensus.propose(encode({ do: 'leave', host: id } satisfies TableCommand));
+    const timeoutMs = Math.min(remainingMs(), Math.max(leaveTimeoutMinMs, leaseMs));
+    if (host !== undefined) await commitIdempotent(this.#options, { do: 'leave', host }, { timeoutMs });
   }
 
   stop(): void {

@@ -130,8 +130,8 @@ export interface Ownership {
    */
   handOver(retained?: ReadonlySet<string>): void;
   /**
-   * Gives up ownership after all entities have stopped. @param deadlineMs - How long to wait for held locks
-   * to be released, and for a registration that is in flight.
+   * Gives up ownership after all entities have stopped, with retries until the deadline. Lock holders get half of that
+   * time to release their locks.
    */
   leave(deadlineMs: number): Promise<void>;
   stop(): void;

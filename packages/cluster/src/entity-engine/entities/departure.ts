@@ -6,7 +6,7 @@
 // `stopTimeoutMs` has expired. Meanwhile it keeps handling the type's messages, because the other nodes still
 // route them here.
 
-import type { Timer } from '@actor/core';
+import { ActorError, type Timer } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 import { completesWithin, type WorkBudget } from '../../primitives/shutdown.ts';
 import type { Activation } from './activation.ts';
@@ -32,8 +32,8 @@ interface RetainedEntityType {
 
 /** How long a leaving node keeps forwarding messages, so that its peers have time to learn the new owners. */
 const ownerPropagationDelayMs = 200;
-/** The fraction of the remaining handover time that lock holders get to release their locks. */
-const lockReleaseTimeFraction = 0.5;
+/** Leaving the shard table fails just before the handover's deadline, so that the log has its error. */
+const leaveTimeFraction = 0.95;
 /** The number of active entities of one type that can stop together without a noticeable delay of their calls. */
 const entitiesStoppedTogetherMax = 1_000;
 
@@ -44,6 +44,9 @@ const stopTimeoutMsOf = ({ context }: EntityHost): number | undefined =>
 const isRunningBackgroundWork = ({ actor, isEnding }: Activation): boolean =>
   !isEnding && actor?.hasBackgroundWork === true;
 
+const lastNodeStoppedError = (): ActorError =>
+  new ActorError('ACTOR_NODE_STOPPED', "The cluster's only node is stopping. Retry when a node is running.");
+
 export class Departure {
   readonly #options: DepartureOptions;
   readonly #retainedTypes = new Map<string, RetainedEntityType>();
@@ -51,6 +54,7 @@ export class Departure {
   #pollTimer: Timer | undefined;
   /** Resolves when the entities that were stopped for this node's shutdown have finished stopping. */
   #entitiesStoppedPromise: Promise<void> | undefined;
+  #isLeaving = false;
   #hasFinishedWork = false;
 
   constructor(options: DepartureOptions) {
@@ -64,6 +68,14 @@ export class Departure {
 
   retains(type: string): boolean {
     return this.#retainedTypes.has(type);
+  }
+
+  /**
+   * True while the cluster's only node finishes its work. No other node can take a shard, so a released one could
+   * never answer a call that this work waits for.
+   */
+  get keepsShards(): boolean {
+    return this.#isLeaving && this.#options.members().length <= 1;
   }
 
   drains(type: string): boolean {
@@ -93,7 +105,8 @@ export class Departure {
   async finishWork(budget: WorkBudget): Promise<void> {
     if (this.#options.hosts.size === 0 || this.#hasFinishedWork) return;
     const { members, runtime, router } = this.#options;
-    if (this.#entitiesStoppedPromise === undefined) {
+    if (!this.#isLeaving) {
+      this.#isLeaving = true;
       router.trackForwardedRequests({ includesLocalRefs: true });
       this.#entitiesStoppedPromise = this.#start(members().length <= 1);
     }
@@ -135,16 +148,17 @@ export class Departure {
    * Releases the shards and locks that this node still owns, and first calls `finishWork` if that has not run
    * yet. Resolves when the messages for this node's entities have been forwarded to the new owners, and the
    * forwarded asks have been answered.
-   * @param isOnlyMember - true if there is no other node to notify
+   * @param isOnlyMember - true if no other node can take the messages, which are then rejected
    */
   async leave(deadlineMs: number, isOnlyMember: boolean): Promise<void> {
     const { ownerships, runtime, router } = this.#options;
     const endMs = runtime.monotonicMs() + deadlineMs;
     if (!this.#hasFinishedWork)
       await this.finishWork({ workMs: deadlineMs * 0.6, cleanupMs: deadlineMs * 0.2, isExtensible: false });
-    await ownerships.leave((endMs - runtime.monotonicMs()) * lockReleaseTimeFraction);
+    await ownerships.leave((endMs - runtime.monotonicMs()) * leaveTimeFraction);
     if (this.#options.hosts.size === 0) return;
-    if (!isOnlyMember) await pause(runtime, ownerPropagationDelayMs);
+    if (isOnlyMember) return router.stop(lastNodeStoppedError());
+    await pause(runtime, ownerPropagationDelayMs);
     await router.waitForForwardedRequests();
   }
 

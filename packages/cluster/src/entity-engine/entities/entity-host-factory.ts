@@ -118,6 +118,7 @@ export class EntityHostFactory {
     const answerQuery = async (request: string): Promise<string> =>
       encodeJson(await queries.answer(decodeJson(request) as Request));
     return new EntityHost({
+      keepsShards: () => this.#options.departure.keepsShards,
       ...context,
       reminders,
       deletions,

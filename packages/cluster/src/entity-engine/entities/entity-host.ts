@@ -43,7 +43,7 @@ import { IdleScan } from './idle-scan.ts';
 import type { LocalPayloads } from './local-payloads.ts';
 import { estimateEntityBytes, type MemoryLimit } from './memory-limit.ts';
 import { ShardDrains, type ShardDrainsOptions } from './shard-drains.ts';
-import { ShardHandover } from './shard-handover.ts';
+import { ShardHandover, type ShardHandoverOptions } from './shard-handover.ts';
 import { type Replacement, StateLoader } from './state-loader.ts';
 import type { RequestHandler } from './system-requests.ts';
 import { runTrialStart } from './trial-start.ts';
@@ -51,7 +51,11 @@ import { UnreadableStates } from '../persistence/unreadable-states.ts';
 import type { TypeContext } from '../context/type-context.ts';
 import type { EntityTypeStore } from './entity-type-store.ts';
 
-export interface EntityHostOptions extends TypeContext<Activation>, Pick<ShardDrainsOptions, 'isCongested'> {
+export interface EntityHostOptions
+  extends
+    TypeContext<Activation>,
+    Pick<ShardDrainsOptions, 'isCongested'>,
+    Pick<ShardHandoverOptions, 'keepsShards'> {
   readonly localPayloads: Pick<LocalPayloads, 'receive'>;
   readonly shedder: LoadShedder;
   /** Undefined if the memory of the entities is not limited. */
@@ -234,7 +238,8 @@ export class EntityHost implements LocalEntities, ActivationHost {
     this.find(id, number)?.notifyOfQueuedMessages(source);
   }
 
-  hasActivations(shard: number, epoch: number | undefined): boolean {
+  holdsLeavingShard(shard: number, epoch: number | undefined): boolean {
+    if (this.#options.keepsShards?.() === true) return !this.#shards.acquire(shard, epoch).isReleased;
     const [first] = this.#shards.latest(shard)?.activations.values() ?? [];
     return first !== undefined && first.epoch === epoch;
   }

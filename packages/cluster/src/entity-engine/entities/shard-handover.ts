@@ -10,6 +10,8 @@ import type { TypeContext } from '../context/type-context.ts';
 export interface ShardHandoverOptions extends TypeContext<Activation> {
   readonly drains: ShardDrains;
   readonly reminders: Reminders | undefined;
+  /** Returns true while this node releases no shard, because it is the only one. */
+  readonly keepsShards?: () => boolean;
   /** Makes the host check its shards as it does after a change of ownership. */
   readonly checkAgain: () => void;
 }
@@ -77,7 +79,7 @@ export class ShardHandover {
       return;
     }
     const shard = shards.acquire(number, owner.epoch);
-    if (shard.isReleased || shard.activations.size > 0) return;
+    if (shard.isReleased || shard.activations.size > 0 || this.#options.keepsShards?.() === true) return;
     if (reminders?.dispatcher.hasUnstoredOutcome(number) === true) return;
     if (ownership.release(type, number, shard.epoch)) shard.isReleased = true;
   }
