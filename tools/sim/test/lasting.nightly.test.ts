@@ -71,3 +71,8 @@ test('nodes follow their store through a failover, a deploy and a copy', async (
   expect(failure).toBeUndefined();
   expect(counts).toMatchObject({ failover: 1, copy: 1 });
 });
+
+test('nodes that stop while they lose their leader leave the shard table', async () => {
+  const size = { fault: 'leaderless-stops', backend: 'log', nodes: 3 };
+  expect((await simulateLasting({ simulation: 'lasting', seed: 1, size })).failure).toBeUndefined();
+});

@@ -93,11 +93,14 @@ export class Deployment {
   }
 
   /** Restarts a node on its disks, and resolves when it is ready. */
-  async replace(old: Node, { version = firstVersion, crashes = false, downMs = 1_000 } = {}): Promise<void> {
+  async replace(
+    old: Node,
+    { version = firstVersion, crashes = false, downMs = 1_000, stop = () => old.cluster.stop() } = {},
+  ): Promise<void> {
     const at = this.#nodes.indexOf(old);
     this.#nodes = this.#nodes.toSpliced(at, 1);
     await this.sleep(drainMs);
-    if (!crashes) await old.cluster.stop();
+    if (!crashes) await stop();
     await this.sleep(0);
     this.simulation.kill(old.name);
     if (crashes) this.#fabric.crash({ host: old.name, port: 1 });

@@ -6,6 +6,7 @@ import type { Hiccups, Injection, Target } from './injection.ts';
 import { drawLoad } from './loads.ts';
 import { isLoad, type Plan } from './plan.ts';
 import { drawSlowJoin } from './slow-join.ts';
+import { drawStops } from './stops.ts';
 
 export interface Fault {
   readonly description: string;
@@ -21,10 +22,11 @@ const lossRates = [0.01, 0.05, 0.2, 0.5];
 const syncDelaysMs = [20, 100, 500, 1_500, 3_000, 10_000];
 
 export function drawFault(deployment: Deployment, plan: Plan, random: RandomStream): Fault {
-  if (plan.fault === 'slow-join') {
-    const { severity, hold } = drawSlowJoin({ deployment, plan, random, victims: [] });
+  if (plan.part === 'copy' || plan.part === 'leader') {
+    const draw = plan.part === 'copy' ? drawSlowJoin : drawStops;
+    const { severity, hold } = draw({ deployment, plan, random, victims: [] });
     return {
-      description: `slow-join (${severity})`,
+      description: severity === undefined ? plan.fault : `${plan.fault} (${severity})`,
       ends: [],
       hiccups: undefined,
       hold: async () => void (await hold()),

@@ -5,15 +5,15 @@ import type { Size } from '../job.ts';
 /** The parts that can fail in each backend, besides the links between nodes and the entities. */
 const partsByBackend = {
   /** Raft, with the log and the states in memory. */
-  memory: ['copy'],
+  memory: ['copy', 'leader'],
   /** Raft, with the log on disk and the states in memory. */
-  log: ['log', 'copy'],
+  log: ['log', 'copy', 'leader'],
   /** Raft, with the log and the states on two disks. */
-  disk: ['log', 'replica', 'copy'],
+  disk: ['log', 'replica', 'copy', 'leader'],
   /** Consensus and states in the database. */
   database: ['database', 'pool'],
   /** Raft with the log on disk, and the states in the database. */
-  mixed: ['log', 'database', 'pool'],
+  mixed: ['log', 'leader', 'database', 'pool'],
 } as const;
 
 /**
@@ -40,6 +40,7 @@ const partByFault = {
   'stalled-replica': 'replica',
   'hiccuping-replica': 'replica',
   'slow-join': 'copy',
+  'leaderless-stops': 'leader',
   'read-only-database': 'database',
   'full-pool': 'pool',
   'locked-row': 'pool',
@@ -76,8 +77,11 @@ const isLink = (fault: FaultName): boolean => ['peer', 'peers'].includes(partByF
 
 const isBusy = (fault: FaultName): boolean => partByFault[fault] === 'processor';
 
+/** These faults choose their nodes themselves. */
+const hasNoVictim = (fault: FaultName): boolean => ['copy', 'leader'].includes(partByFault[fault]);
+
 const canHitAll = (fault: FaultName): boolean =>
-  !isLink(fault) && fault !== 'paused-deploy' && fault !== 'slow-join';
+  !isLink(fault) && fault !== 'paused-deploy' && !hasNoVictim(fault);
 
 export const isLoad = (fault: FaultName): boolean => ['pool', 'entity'].includes(partByFault[fault]);
 
@@ -117,7 +121,7 @@ export function drawPlan(random: RandomStream, size: Size = {}): Plan {
       (fault) =>
         backendsOf(fault, isPair).length > 0 &&
         (victim !== 'all' || canHitAll(fault)) &&
-        (victim === undefined || fault !== 'slow-join') &&
+        (victim === undefined || !hasNoVictim(fault)) &&
         (size.deploy !== true || isLoad(fault)),
     );
   // The rarer scenarios come from a stream of their own, so that adding one leaves the other seeds as they are.
@@ -142,21 +146,24 @@ export function drawPlan(random: RandomStream, size: Size = {}): Plan {
     hasDeploy: size.deploy ?? (rare.chance(1 / 3) && isLoad(fault)),
     fault,
     // A load may need a second run, and shows its effect within a few leases.
-    faultMs: size.faultsMs ?? (isLoad(fault) || isBusy(fault) || fault === 'slow-join' ? 60_000 : 300_000),
+    faultMs: size.faultsMs ?? (isLoad(fault) || isBusy(fault) || hasNoVictim(fault) ? 60_000 : 300_000),
     part: partByFault[fault],
     victim: victim ?? (hitsAll ? 'all' : undefined),
   };
 }
 
-/** Narrows the possible faults down to the loads, the read-only database, busy nodes, a join, or all others. */
+/** Narrows the possible faults down to the loads, the read-only database, busy nodes, a join, stops, or all others. */
 function drawFamily(random: RandomStream, possible: readonly FaultName[]): readonly FaultName[] {
   const loads = possible.filter(isLoad);
   const readOnly = possible.filter((fault) => fault === 'read-only-database');
   const busy = possible.filter(isBusy);
-  const others = possible.filter((fault) => ![...loads, ...readOnly, ...busy, 'slow-join'].includes(fault));
+  const others = possible.filter(
+    (fault) => ![...loads, ...readOnly, ...busy].includes(fault) && !hasNoVictim(fault),
+  );
   const drawn = random.next();
   const family = drawn < 0.16 ? loads : drawn < 0.21 ? readOnly : drawn < 0.33 ? busy : others;
   if (drawn > 0.94 && possible.includes('slow-join')) return ['slow-join'];
+  if (drawn > 0.9 && drawn <= 0.94 && possible.includes('leaderless-stops')) return ['leaderless-stops'];
   return [family, others].find(({ length }) => length > 0) ?? possible;
 }
 

@@ -89,7 +89,8 @@ class LastingRun {
 
   /** The length of the fault. A deploy can prolong a load. */
   get faultMs(): number {
-    return (this.plan.hasDeploy || this.plan.part === 'processor') && this.#endMs !== undefined
+    return (this.plan.hasDeploy || ['processor', 'leader'].includes(this.plan.part)) &&
+      this.#endMs !== undefined
       ? this.#endMs - this.#startMs
       : this.plan.faultMs;
   }

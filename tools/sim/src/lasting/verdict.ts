@@ -66,6 +66,8 @@ export function judge(history: History): readonly Problem[] {
   requireSuccess('calls before the fault', between(calls, -Infinity, -5_000));
   requireSuccess('calls after recovery', between(calls, recoveredMs));
   requireReady('ready after recovery', between(samples, recoveredMs));
+  // An isolated leader may give up, and its calls may fail. The stops check their own outcome.
+  if (plan.part === 'leader') return problems;
   if (plan.fault === 'slow-join') requireSuccess('calls during a join', between(calls, 0, recoveredMs));
   // A paused deploy is judged from the return of its crashed node.
   const fromMs = plan.fault === 'paused-deploy' ? faultMs - plan.faultMs : 0;
