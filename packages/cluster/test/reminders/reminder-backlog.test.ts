@@ -31,6 +31,7 @@ beforeEach(async () => {
     onOutcomeStored: () => {},
     mayActivate: () => true,
     copy: (value) => ({ copy: value, bytes: 1 }),
+    mayHaveList: async () => false,
     open: (shard, _, reminderIndex) => reminderIndex.open(shard),
     store: {
       type: 'bell',

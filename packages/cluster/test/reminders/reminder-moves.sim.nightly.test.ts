@@ -102,6 +102,7 @@ test('a remind request that arrives while the shard changes owner is routed agai
     mayActivate: () => true,
     send: () => {},
     copy: (value) => ({ copy: value, bytes: 1 }),
+    mayHaveList: async () => true,
     open: () => new Promise(() => {}),
     store: { index: memoryStateStore()().index } as never,
   });
