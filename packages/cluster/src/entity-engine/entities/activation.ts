@@ -147,6 +147,8 @@ export class Activation implements Tenure, MailReceiver, Resident, RemindedEntit
    * message.
    */
   #expiryGate: ExpiryGate | undefined;
+  /** True once the load has taken a `delete(id)` request, whose caller is still waiting. */
+  hasTakenDeleteCall = false;
   #readOnly: ReadOnlyMode | undefined;
   readonly #isPersistent: boolean;
   readonly #isTriggeredByMessage: boolean;
@@ -602,7 +604,8 @@ export class Activation implements Tenure, MailReceiver, Resident, RemindedEntit
     return runtime.after(Math.max(0, leftMs * loadWaitFraction), () => {
       this.#waitingMessages?.delete(envelope);
       this.#host.context.refuse(this.entityId, envelope, notLoadedError(this.loadError));
-      if (this.#isTriggeredByMessage && this.waiting === 0) this.#host.discardUnstarted(this);
+      if (this.#isTriggeredByMessage && this.waiting === 0 && !this.hasTakenDeleteCall)
+        this.#host.discardUnstarted(this);
     });
   }
 }

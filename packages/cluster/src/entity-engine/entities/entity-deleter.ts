@@ -49,6 +49,7 @@ export class EntityDeleter {
     if (deletions === undefined || first === undefined) return false;
     if (!isDeletion(first.method) || isExpiryCheck(first)) return false;
     activation.takeMatchingWaiting((envelope) => envelope === first);
+    activation.hasTakenDeleteCall = true;
     await deletions.handleDeleteCall(activation.entityId, first, state);
     return true;
   }
