@@ -99,9 +99,10 @@ export function observedModel(
 function continuesLoop({ prompt }: CallOptions): OrderCheck {
   return (readResults) => {
     const responses = (readResults() ?? []).map(toolCallIdsOf);
-    const [received, sent] = [responses.flat(), prompt.flatMap(toolCallIdsOf)];
-    const count = (ids: string[], id: string): number => ids.filter((one) => one === id).length;
-    return responses.at(-1)?.some((id) => count(sent, id) >= count(received, id)) === true;
+    const unsent = new Map<string, number>();
+    for (const id of responses.flat()) unsent.set(id, (unsent.get(id) ?? 0) + 1);
+    for (const id of prompt.flatMap(toolCallIdsOf)) unsent.set(id, (unsent.get(id) ?? 0) - 1);
+    return responses.at(-1)?.some((id) => (unsent.get(id) ?? 0) <= 0) === true;
   };
 }
 
