@@ -3,7 +3,7 @@
 
 import { live } from '@actor/core';
 import { optionRules as rules, OptionTable } from '@actor/core/plugin';
-import { type Run, SlotPool } from '@actor/workflow';
+import { SlotPool } from '@actor/workflow';
 import {
   createSemaphore,
   deadlineOfHold,
@@ -54,7 +54,7 @@ export function fairQueue(name: string, options: FairQueueOptions): Semaphore {
       if (!pool.isAvailable(run, `${step}: ticket`)) return stored.hold(run, step, tenant, body, given);
       const untilMs = deadlineOfHold(run, tenant, given);
       if (untilMs === Infinity) return pool.hold(run, step, tenant, body);
-      const timeout = (run as Run).sleep(`${step}: timeout`, untilMs - run.now()).then(() => false);
+      const timeout = run.sleep(`${step}: timeout`, untilMs - run.now()).then(() => false);
       return pool.hold(run, step, tenant, async () => {
         const hasSlot = await Promise.race([run.step(`${step}: slot`, () => true), timeout]);
         if (!hasSlot || run.now() > untilMs) throw holdTimeoutError(name, tenant);

@@ -17,11 +17,11 @@ import {
 import { optionRules as rules, optionsError, type OptionRows, OptionTable, shown } from '@actor/core/plugin';
 import {
   FinalError,
+  requireListedWorkflow,
   type RetryOptions,
   type Run,
   type StepContext,
   type WorkflowMessages,
-  workflowNameOf,
   workflows,
 } from '@actor/workflow';
 import { HolderChecks } from './holder-checks.ts';
@@ -92,7 +92,7 @@ export interface Semaphore {
    * @param key - The tenant of a fair queue, or the resource of a mutex, with 1 to 256 characters.
    */
   hold<T>(
-    run: Pick<Run, 'id' | 'step' | 'child' | 'entities' | 'now'>,
+    run: Pick<Run, 'id' | 'step' | 'sleep' | 'child' | 'entities' | 'now'>,
     name: string,
     key: string,
     body: () => T,
@@ -174,10 +174,12 @@ async function holdSlot<T>(run: HoldingRun, request: SlotRequest, body: () => T)
   const { acquire, release } = run.entities(Slots).get(entityId).ask;
   // The check is in a step, so that no `catch` hides it, and a run that has its ticket can still release the slot.
   const createTicket = (context: StepContext): string => {
-    const workflow = workflowNameOf(run);
-    if (request.workflows.some(({ name }) => name === workflow)) return context.key;
-    const message = `of "${Slots.name}" must include "${workflow}", which calls hold`;
-    throw optionsError([{ path: 'workflows', message }]);
+    requireListedWorkflow(
+      run,
+      request.workflows.map(({ name }) => name),
+      Slots.name,
+    );
+    return context.key;
   };
   const id = await run.step(`${step}: ticket`, createTicket, { retry: { max: 0 } });
   const acquired = acquire(

@@ -26,10 +26,16 @@ export {
   type RunRefusals,
 } from './handle/run-protocol.ts';
 export { UrgentCallers } from './handle/urgent-callers.ts';
-export { sendSignal, untilSignal, workflowNameOf } from './replay/signals.ts';
+export { sendSignal, untilSignal } from './replay/signals.ts';
 export { isInOrder, type OrderCheck } from './replay/step-order.ts';
 export type * from './contract/status.ts';
 export { workflow, type Workflow, type WorkflowOptions } from './contract/workflow.ts';
 export { WorkflowError, type WorkflowErrorCode } from './contract/workflow-error.ts';
-export { type OtherSlot, type PoolStatus, SlotPool, type SlotPoolOptions } from './slot-pool.ts';
+export {
+  type OtherSlot,
+  type PoolStatus,
+  requireListedWorkflow,
+  SlotPool,
+  type SlotPoolOptions,
+} from './slot-pool.ts';
 export { workflows, type Workflows, type AppWorkflowsOptions, type WorkflowsOptions } from './workflows.ts';

@@ -13,7 +13,7 @@ import { isTransient, retryAsk } from './handle/retry-ask.ts';
 import { poolPrefix } from './history/step-options.ts';
 import { surveyPool } from './limits/pool-slots.ts';
 import { endOfTenant, tenantKeyOf, tenantOfTurn } from './limits/turn.ts';
-import { requireRun } from './replay/signals.ts';
+import { requireRun } from './replay/run-api.ts';
 import { WorkflowNode } from './worker/workflow-node.ts';
 
 /**
@@ -49,6 +49,17 @@ export interface PoolStatus {
 const statusPollMs = 1_000;
 
 /**
+ * Throws unless the run's workflow is among those in which the owner of some slots searches for their holders.
+ * @experimental
+ */
+export function requireListedWorkflow(run: object, workflows: readonly string[], owner: string): void {
+  const { workflowName } = requireRun(run);
+  if (workflows.includes(workflowName)) return;
+  const message = `of "${owner}" must include "${workflowName}", which calls hold`;
+  throw optionsError([{ path: 'workflows', message }]);
+}
+
+/**
  * A concurrency limit that tenants share. Applications use it through `fairQueue` of `@actor/patterns`.
  * @experimental
  */
@@ -72,15 +83,12 @@ export class SlotPool {
   /** Calls `body` at once. The steps and waits that it requests start when the run has a slot. */
   hold<T>(run: object, name: string, tenant: string, body: () => T): Promise<Awaited<T>> {
     const { workflows, atOnce, perTenant } = this.#options;
-    const runApi = requireRun(run);
-    if (!workflows.includes(runApi.workflowName))
-      throw optionsError([
-        {
-          path: 'workflows',
-          message: `of "${this.#limit}" must include "${runApi.workflowName}", which calls hold`,
-        },
-      ]);
-    return runApi.hold(name, { limit: this.#limit, tenantKey: tenantKeyOf(tenant), atOnce, perTenant }, body);
+    requireListedWorkflow(run, workflows, this.#limit);
+    return requireRun(run).hold(
+      name,
+      { limit: this.#limit, tenantKey: tenantKeyOf(tenant), atOnce, perTenant },
+      body,
+    );
   }
 
   /** Tells the pool's limit which workflows to search for holders, and which other slots count too. */
@@ -106,7 +114,11 @@ export class SlotPool {
       const status = await other.get(options);
       if (!cluster.hasVersion(9)) return status;
       const { holders, waiting } = await this.#readStatus(cluster, tenant, options);
-      return { ...status, holders, waiting: waiting + status.waiting };
+      return {
+        ...status,
+        holders: [...holders, ...status.holders].sort(),
+        waiting: waiting + status.waiting,
+      };
     };
     return createLiveView({
       get,
@@ -141,7 +153,7 @@ export class SlotPool {
         isOwn(turn),
       );
       return {
-        holders: [...new Map(slots.map(({ turn, runId }) => [turn, runId])).values()].sort(),
+        holders: [...new Map(slots.map(({ turn, runId }) => [turn, runId])).values()],
         waiting: counts.reduce(
           (sum, one) => sum + one,
           reports.flatMap(({ waiting }) => waiting).filter(isOwn).length,

@@ -288,7 +288,8 @@ class LimitDriver {
   async #auditStoredSlots(): Promise<boolean> {
     const answer = this.allocator.beginStoredAudit();
     try {
-      const { stored } = await surveyPool(this.#cluster, this.#name, { timeoutMs: storedAuditTimeoutMs });
+      const survey = await surveyPool(this.#cluster, this.#name, { timeoutMs: storedAuditTimeoutMs });
+      const stored = [...survey.stored, ...(await survey.readOthers())];
       answer(
         stored.map(({ turn }) => turn),
         this.nowMs,

@@ -24,6 +24,8 @@ export interface PoolSurvey {
   readonly workflows: readonly string[];
   readonly reports: readonly PoolReport[];
   readonly stored: readonly SlotOfRun[];
+  /** Reads the slots that runs have got from another owner than the pool. */
+  readonly readOthers: () => Promise<readonly SlotOfRun[]>;
 }
 
 /**
@@ -50,11 +52,9 @@ export async function surveyPool(
   const host = replies.find(({ report }) => report.listed !== undefined);
   const listed = reports.flatMap((report) => report.listed ?? []);
   const workflows = [...hosted].filter((workflow) => host === undefined || listed.includes(workflow));
-  const stored = await Promise.all([
-    host === undefined ? [] : readOtherSlots(cluster, host.nodeId, limit, options),
-    ...workflows.map((workflow) => readStoredSlots(cluster, workflow, limit, options)),
-  ]);
-  return { workflows, reports, stored: stored.flat() };
+  const stored = await Promise.all(workflows.map((one) => readStoredSlots(cluster, one, limit, options)));
+  const readOthers = async () => (host ? readOtherSlots(cluster, host.nodeId, limit, options) : []);
+  return { workflows, reports, stored: stored.flat(), readOthers };
 }
 
 async function readOtherSlots(

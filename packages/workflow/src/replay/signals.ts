@@ -4,10 +4,9 @@
 // A run of the previous release can't replay such a wait, so a library uses it only if `cluster.hasVersion(9)`.
 
 import { type DurableContext, type Messages, protocol, tell } from '@actor/core';
-import { optionsError } from '@actor/core/plugin';
 import type { Run } from '../contract/run.ts';
 import { childOutcomeMessageName } from '../history/history.ts';
-import { RunApi } from './run-api.ts';
+import { requireRun } from './run-api.ts';
 
 /**
  * Waits for a signal without a write, and resolves with false if none has arrived within `timeoutMs`.
@@ -20,12 +19,6 @@ export const untilSignal = (
   key: string,
   timeoutMs: number,
 ): Promise<boolean> => requireRun(run).untilSignal(name, key, timeoutMs);
-
-/**
- * Returns the name of a run's workflow, which is part of a signal's address.
- * @experimental
- */
-export const workflowNameOf = (run: Pick<Run, 'child'>): string => requireRun(run).workflowName;
 
 /**
  * Sends the signal with this key to a run, as part of a handler's transaction.
@@ -41,11 +34,4 @@ export function sendSignal(
     to.runId,
   );
   send['workflow-send']({ name: childOutcomeMessageName, key }, { ignoreBacklog: true });
-}
-
-export function requireRun(run: object): RunApi {
-  if (run instanceof RunApi) return run;
-  throw optionsError([
-    { path: 'run', message: 'must be the first argument of the workflow function, not a copy of it' },
-  ]);
 }
