@@ -3,10 +3,11 @@
 
 import { createHash } from 'node:crypto';
 import type { EntityDeletion, EntityFinder, FindableEntities } from '@actor/cluster';
-import { type AskOptions, isActorError, live, type Protocol, reliable } from '@actor/core';
-import type { Feeds } from '@actor/patterns';
+import { type AskOptions, live, type Protocol, reliable } from '@actor/core';
+import type { DurableFeed, Feeds } from '@actor/patterns';
 import type { Workflows } from '@actor/workflow';
 import type { State } from './chat-state.ts';
+import { cannotStart, copyPrefix } from './shared-prefix.ts';
 import type { ChatMessages, LateResult } from './transcript.ts';
 import type { TurnMessages } from './turn.ts';
 
@@ -18,6 +19,7 @@ interface Parts {
   /** The entities of the runs. */
   readonly storedRuns: Finder;
   readonly feeds: Feeds<string>;
+  readonly Feed: DurableFeed<string>;
 }
 
 /** A feed is deleted this long after its answer has been stored. Readers may start during the first half. */
@@ -51,13 +53,15 @@ export async function addLateResult(
 export async function deleteAnswers(parts: Parts, { id, readState, log }: EntityDeletion): Promise<void> {
   let current: number[] = [];
   try {
-    const { answer, revision } = readState() as State;
+    const { answer, revision, json, shared } = readState() as State;
     // A handler deletes a chat only if the end of a run has created it again.
     if (revision === 0) return;
     // The start of the current answer may still be in the outbox, where no query finds it.
     if (answer === revision) current = [revision];
+    // That run may need a replay to end, and the chat answers no call while it is being deleted.
+    if (answer === revision && shared) await copyPrefix(parts, id, { json, revision, shared });
   } catch (error) {
-    log.debug({ err: error }, 'failed to read a chat that is being deleted');
+    log.debug({ err: error }, 'failed to read or copy a chat that is being deleted');
   }
   await deleteEach(parts, id, new Set([...current, ...(await findAnswers(parts, id))]));
 }
@@ -69,7 +73,7 @@ export async function deleteChat(parts: Parts, id: string, options?: AskOptions)
     .get(waitingOf(options))
     .catch((error: unknown) => {
       // A chat that can't start is deleted all the same.
-      if (!isActorError(error, 'ACTOR_REMOTE') || error.retryable) throw error;
+      if (!cannotStart(error)) throw error;
     });
   const revisions = await findAnswers(parts, id, options);
   if (transcript?.isAnswering === true) revisions.add(transcript.revision);

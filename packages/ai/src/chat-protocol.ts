@@ -16,10 +16,12 @@ import type { ResultOf } from '@actor/workflow';
 import type { UIMessageChunk } from 'ai';
 import { z } from 'zod/v4';
 import { attachmentScheme, isKeyPreserved } from './attachments.ts';
+import type { PrefixMessages } from './shared-prefix.ts';
 import type { ChatMessages, ChatRequest, StoredMessage, Transcript } from './transcript.ts';
 import type { SliceMessages, TurnMessages } from './turn.ts';
 
 export type AllMessages = ChatMessages &
+  PrefixMessages &
   SliceMessages & {
     ended: TellSpec<RunEnded<ResultOf<TurnMessages>>>;
     notStarted: TellSpec<Undelivered<unknown>>;
@@ -98,6 +100,7 @@ export const chatProtocol = (name: string): Protocol<AllMessages> =>
     ),
     append: ask(z.array(anyMessage) as StandardSchema<StoredMessage[]>),
     trim: ask(trimming as StandardSchema<{ keepFrom: string; summary?: StoredMessage | undefined }>),
+    prefix: ask<number, string>(),
     slice: view<number, Uint8Array>(),
     ended: tell<RunEnded<ResultOf<TurnMessages>>>(),
     notStarted: tell<Undelivered<unknown>>(),

@@ -1,6 +1,7 @@
 // The stored state of a chat, its index, and the conversion of the states that earlier releases have stored.
 
 import type { EntityTypeHooks, IndexOptions } from '@actor/cluster';
+import type { SharedPrefix } from './shared-prefix.ts';
 import type { MessagesState } from './stored-messages.ts';
 
 export type State = MessagesState & {
@@ -11,6 +12,7 @@ export type State = MessagesState & {
   /** A page that has seen only an earlier revision may lack messages, even if it has asked for the latest answer. */
   seenMin?: number;
   removalRevision?: number;
+  shared?: SharedPrefix | undefined;
   /** The calls of the latest answer that the page executes. If it is missing, only the answer's run can tell. */
   pageCalls?: string[];
   /** Missing only before the chat's first change. */

@@ -23,6 +23,7 @@ import { type AttachmentOptions, withAttachments } from './attachments.ts';
 import { DeferredOutputs } from './deferred-outputs.ts';
 import { type ModelStepOptions, observedModel } from './durable-model.ts';
 import { observedTools, type ToolStepOptions } from './durable-tools.ts';
+import type { PrefixReference } from './shared-prefix.ts';
 import { ToolErrorFilter } from './tool-error-filter.ts';
 import { withoutSdkContent } from './redaction.ts';
 import type { LateResult, StoredMessage, ToolResponse } from './transcript.ts';
@@ -37,6 +38,7 @@ export type TurnMessages = {
       chatId: string;
       messageId: string | undefined;
       bytes: number;
+      prefix?: PrefixReference | undefined;
       body: unknown;
       deferred?: Exclude<ToolResponse, { state: 'approval-responded' }>[] | undefined;
     },
@@ -68,7 +70,7 @@ export interface Turn {
  */
 export type Answer = { readonly stream: AsyncIterable<{ type: string }> } | ReadableStream<UIMessageChunk>;
 
-/** A run reads the transcript in slices, each of which fits into an entity's reply to a run. */
+/** A run stores the part of the transcript that follows its `prefix`. It reads slices, each of which fits into an entity's reply to a run. */
 export const sliceBytes = 60_000;
 export const failureText = 'The answer failed. Try again.';
 export type SliceMessages = { slice: ViewSpec<number, Uint8Array, object, false> };
@@ -85,11 +87,11 @@ interface TurnParts {
 
 export async function runTurn(
   run: Run<TurnMessages>,
-  { chatId, messageId, bytes, body, deferred = [] }: InputOf<TurnMessages>,
+  { chatId, messageId, bytes, prefix, body, deferred = [] }: InputOf<TurnMessages>,
   { Chat, writer, log, addLateResult }: TurnParts,
   answer: (turn: Turn) => Answer | PromiseLike<Answer>,
 ): Promise<ResultOf<TurnMessages>> {
-  const outputs = new DeferredOutputs(await readMessages(run, Chat, { chatId, bytes }), deferred);
+  const outputs = new DeferredOutputs(await readMessages(run, Chat, { chatId, bytes, prefix }), deferred);
 
   // A user is waiting, so a step fails in the cases that would make another run stuck.
   const step: Run['step'] = (name, work, options) => {
@@ -164,10 +166,13 @@ export async function runTurn(
 async function readMessages(
   run: Run<TurnMessages>,
   Chat: Protocol<SliceMessages>,
-  { chatId, bytes }: { chatId: string; bytes: number },
+  { chatId, bytes, prefix }: Pick<InputOf<TurnMessages>, 'chatId' | 'bytes' | 'prefix'>,
 ): Promise<StoredMessage[]> {
-  const slices: Uint8Array[] = [];
-  for (let from = 0; from < bytes; from += sliceBytes)
+  if (prefix !== undefined && prefix.text === undefined)
+    throw new FinalError('The messages of this answer are gone, because its chat was deleted or restored.');
+  const start = Buffer.from(prefix?.text ?? '');
+  const slices: Uint8Array[] = [start];
+  for (let from = start.length; from < bytes; from += sliceBytes)
     slices.push(await run.entities(Chat).get(chatId).read.slice(from, { name: 'transcript' }));
   return JSON.parse(Buffer.concat(slices).toString()) as StoredMessage[];
 }

@@ -1,5 +1,5 @@
-// Uses chats during a rolling deploy from the latest release, its rollback, and a second deploy, with that release's
-// browser client and with today's. Each node is replaced in mid-answer.
+// Uses chats during a rolling deploy from the latest release, its rollback, a second deploy and the upgrade, with that
+// release's browser client and with today's. Each node is replaced in mid-answer.
 
 import type { Turn } from '@actor/ai';
 import type { ClusterManager } from '@actor/cluster';
@@ -127,6 +127,11 @@ test.each(seeds({ first: 1, count: 2 }))(
     await ask(replace(second, current));
     for (let turn = 0; turn < 2; turn++) await ask(undefined, large);
     for (const packages of [released, current]) for (const node of nodes) await ask(replace(node, packages));
+    await ask(async () => void (await simulation.settle(web.upgrade())));
+    for (const node of nodes) await ask(replace(node, current), large);
+    const { items } = await simulation.settle(first.chats.runs.find({ where: { label: 'ada/0' } }));
+    const { input } = await simulation.settle(first.chats.runs.get(items.at(-1)?.id ?? '').history());
+    expect(input).toContain('"prefix"');
 
     for (const at of tabs.keys()) {
       const reader = open(current, `${at}`);

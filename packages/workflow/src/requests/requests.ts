@@ -314,7 +314,9 @@ export const isCancelledBeforeStart = ({ journal }: Runner, key: string): boolea
 
 export async function handleHistoryRequest(runner: Runner): Promise<RunHistory> {
   if (!runner.pages.isLoaded) await runner.pages.load();
-  const snapshot = toRunHistory(runner.id, runner.journal.history, runner.host.bounds);
+  const { history } = runner.journal;
+  const round = history.round && runner.pages.withInput(history.round);
+  const snapshot = toRunHistory(runner.id, { ...history, round }, runner.host.bounds);
   await runner.flush();
   return snapshot;
 }

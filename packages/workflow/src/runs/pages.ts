@@ -1,10 +1,12 @@
 // Moves the step results of a large history to history pages, which are separate entities, and reads them
 // back before a replay. A page is stored before the history refers to it, and is deleted only after the
-// history no longer refers to it.
+// history no longer refers to it. The data that a round's input refers to is read at the same time.
 
 import { pause } from '@actor/core/plugin';
+import type { WorkflowRunRound } from '../history/history.ts';
 import { isPagingMarker, createPagingMarker } from '../history/keys.ts';
 import { buildNextPage, type Page, restoreValues } from '../history/paged.ts';
+import type { Serialized } from '../history/values.ts';
 import { WorkflowError } from '../contract/workflow-error.ts';
 import type { LoadedRun } from './journal.ts';
 
@@ -22,6 +24,8 @@ export class Pages {
   #loadPromise: Promise<void> | undefined;
   #hasLoaded = false;
   #isWriting = false;
+  /** The input of the round with this token, as `Workflow.loadInput` has completed it. */
+  #input: { readonly token: string; readonly loading: Promise<void>; value?: Serialized } | undefined;
   /** The error to report if a result is missing from the pages. */
   error: WorkflowError | undefined;
 
@@ -31,19 +35,59 @@ export class Pages {
     this.#onChange = changed;
   }
 
-  /** True if all entries have their values in memory. */
+  /** True if the input and all entries have their values in memory. */
   get isLoaded(): boolean {
+    const round = this.#roundWithReference;
+    return this.#hasValues && (round === undefined || this.#inputOf(round) !== undefined);
+  }
+
+  /** Returns the round with its loaded input. */
+  withInput(round: WorkflowRunRound): WorkflowRunRound {
+    const input = this.#inputOf(round);
+    return input === undefined ? round : { ...round, input };
+  }
+
+  /** Resolves when the input and the values are loaded, or the run is passivated. Never rejects. */
+  async load(): Promise<void> {
+    await Promise.all([this.#loadValues(), this.#loadInput()]);
+  }
+
+  get #hasValues(): boolean {
     return this.#hasLoaded || this.#run.journal.history.pages === undefined;
   }
 
-  /**
-   * Loads the values from the pages. Resolves when they are loaded or the run is passivated. Never rejects.
-   */
-  load(): Promise<void> {
-    if (this.isLoaded) return Promise.resolve();
+  get #roundWithReference(): WorkflowRunRound | undefined {
+    const { round } = this.#run.journal.history;
+    return this.#run.host.workflow.loadInput && round?.input !== undefined ? round : undefined;
+  }
+
+  #inputOf({ token }: WorkflowRunRound): Serialized {
+    return this.#input?.token === token ? this.#input.value : undefined;
+  }
+
+  async #loadInput(): Promise<void> {
+    const { token, input } = this.#roundWithReference ?? {};
+    if (token === undefined) return;
+    if (this.#input?.token !== token) {
+      const { workflow, node } = this.#run.host;
+      const loading = this.#retryUntilClosed('read the data that an input refers to', async (signal) => {
+        const loaded = await node.send(
+          async () => workflow.loadInput?.(node.values.read(input) as never, signal),
+          signal,
+        );
+        if (this.#input?.token === token)
+          this.#input.value = node.values.write(loaded, 'The input', Infinity);
+      });
+      this.#input = { token, loading };
+    }
+    await this.#input.loading;
+  }
+
+  #loadValues(): Promise<void> {
+    if (this.#hasValues) return Promise.resolve();
     const { host, journal } = this.#run;
     const { pages = [] } = journal.history;
-    return (this.#loadPromise ??= this.#retryUntilClosed('read', async (signal) => {
+    return (this.#loadPromise ??= this.#retryUntilClosed('read a history page', async (signal) => {
       const values: Record<string, string> = {};
       for (const id of pages) {
         const { ask } = host.pages.get(id);
@@ -67,7 +111,7 @@ export class Pages {
     // use.
     const id = `${round?.token}-${pages.length}-${host.node.createUniqueToken()}`;
     this.#isWriting = this.#hasLoaded = true;
-    void this.#retryUntilClosed('write', async (signal) => {
+    void this.#retryUntilClosed('write a history page', async (signal) => {
       const { ask } = host.pages.get(id);
       await host.node.send((options) => ask.write({ run, values }, options), signal);
       this.#isWriting = false;
@@ -101,8 +145,7 @@ export class Pages {
         await body(signal);
         return this.#onChange();
       } catch (error) {
-        if (!signal.aborted)
-          this.#run.log.warn({ err: error }, `failed to ${what} a history page; the run keeps retrying`);
+        if (!signal.aborted) this.#run.log.warn({ err: error }, `failed to ${what}; the run keeps retrying`);
         await pause(this.#run.host.node.runtime, retryDelayMs, signal);
       }
     }
