@@ -1,5 +1,6 @@
 // Compares the replies of `history()` for one run. The history of a round only grows. `started` is not compared,
 // because a step that waits for a slot loses its start record again.
+import { isDeepStrictEqual } from 'node:util';
 import type { RunHistory } from '@actor/workflow';
 import type { Ledger, RunRecord } from './ledger.ts';
 
@@ -19,7 +20,8 @@ function* findChanges(earlier: RunHistory, later: RunHistory): Generator<string>
   if ((later.versionRead ?? 1) < (earlier.versionRead ?? 1))
     yield 'The version that the run has read went down.';
   for (const [at, entry] of earlier.entries.entries()) {
-    const [before, after] = [entry, later.entries[at]].map((one) => JSON.stringify(one));
-    if (before !== after) yield `Entry ${at} changed from ${before} to ${after}.`;
+    const after = later.entries[at];
+    if (!isDeepStrictEqual(entry, after))
+      yield `Entry ${at} changed from ${JSON.stringify(entry)} to ${JSON.stringify(after)}.`;
   }
 }
