@@ -12,11 +12,10 @@ import {
   systemRuntime,
   tell,
 } from '@actor/core';
-import { getHeapStatistics } from 'node:v8';
 import { expect, test } from 'vitest';
 import { completeConfig } from '../../src/config/config.ts';
 import { MemoryLimit } from '../../src/entity-engine/entities/memory-limit.ts';
-import { type Context, open, type Setup } from '../durable/harness.ts';
+import { Box, type Context, open, type Setup } from '../durable/harness.ts';
 import { World } from '../world.ts';
 
 /** Ten small entities are just below the three quarters at which passivation starts. */
@@ -67,9 +66,9 @@ test('a state counts with its size, when it is written and when it is loaded', a
 });
 
 const Idle = protocol('idle', { add: ask<void, number>(), nothing: tell() });
-type Box = Awaited<ReturnType<typeof openLimited>>;
+type LimitedBox = Awaited<ReturnType<typeof openLimited>>;
 
-test.each<[string, (box: Box) => Promise<unknown>]>([
+test.each<[string, (box: LimitedBox) => Promise<unknown>]>([
   ['a timer', ({ act }) => act((ctx) => void ctx.after(60_000, message('add', 1)))],
   ['a repeating timer', ({ act }) => act((ctx) => void ctx.every(60_000, message('add', 1)))],
   [
@@ -157,7 +156,9 @@ test('with room for no entity, every message, key and reminder takes effect once
 test('the default is a third of the heap, and a simulated node has no limit', () => {
   const world = new World();
   const limitWith = (changes = {}): number => completeConfig(world.config('a', changes)).entitiesMaxBytes;
-  expect(limitWith({ runtime: systemRuntime() })).toBe(Math.floor(getHeapStatistics().heap_size_limit / 3));
+  expect(limitWith({ runtime: systemRuntime() })).toBe(
+    Math.floor((systemRuntime().heapMaxBytes?.() ?? 0) / 3),
+  );
   expect(limitWith()).toBe(Infinity);
 });
 
@@ -203,6 +204,7 @@ test('a collection that leaves more than half of the heap in use passivates half
   expect(stopped).toEqual([]);
   await collect(501);
   expect(stopped).toEqual(['old0', 'old1', 'old2', 'old3']);
+  await simulation.advance(10_000);
   await useOthers(4);
   expect(stopped).toHaveLength(4);
   await collect(900);
@@ -210,4 +212,95 @@ test('a collection that leaves more than half of the heap in use passivates half
   expect(warnings.filter((line) => line['heapMaxBytes'] !== undefined)).toHaveLength(1);
   await settle(cluster.stop());
   expect(listeners.size).toBe(0);
+});
+
+/** Starts entities whose handlers run until the test ends them. */
+async function openBusy(count: number) {
+  const box = await openLimited();
+  const running = new Set<string>();
+  let finish = (): void => {};
+  const finished = new Promise<void>((resolve) => (finish = resolve));
+  const hold = box.register(async (ctx) => {
+    running.add(ctx.entityId ?? '');
+    await finished;
+  });
+  const call = (id: string, timeoutMs = 60_000) =>
+    box.boxes
+      .get(id)
+      .ask.actAsync(hold, { timeoutMs })
+      .catch((error: unknown) => error);
+  const calls = Array.from({ length: count }, (_, at) => call(`busy${at}`));
+  await box.simulation.advance(500);
+  return { ...box, running, call, calls, finish };
+}
+
+test('calls wait while busy entities fill the limit, and all are handled afterwards', async () => {
+  const { running, calls, finish, settle, simulation } = await openBusy(500);
+  // Fifteen reach the limit, and four more may exceed it each second.
+  expect(running.size).toBe(19);
+  await simulation.advance(1_000);
+  expect(running.size).toBe(23);
+  finish();
+  await simulation.advance(3_000);
+  expect(running.size).toBe(500);
+  expect(new Set(await settle(Promise.all(calls)))).toEqual(new Set([undefined]));
+});
+
+test('a call that finds no memory in time, or too many waiting entities, is told why', async () => {
+  const { call, settle, simulation } = await openBusy(1_000);
+  const error = {
+    code: 'ACTOR_MAILBOX_FULL',
+    outcome: 'none',
+    message: expect.stringContaining('entitiesMaxBytes'),
+  };
+  expect(await settle(call('late', 300))).toMatchObject(error);
+  for (let at = 0; at < 50; at += 1) void call(`more${at}`);
+  let result: unknown;
+  void call('excess').then((value) => (result = value));
+  await simulation.advance(10);
+  expect(result).toMatchObject(error);
+});
+
+test('a call that a running handler awaits passes the waiting entities, also if its entity is among them', async () => {
+  const { cluster, boxes, settle, call, register } = await openBusy(500);
+  const read = register((ctx) => ctx.state.n);
+  const Asker = protocol('asker', { read: ask<string, unknown>() });
+  const askers = cluster.entities(actor(Asker, { on: { read: (_, id) => boxes.get(id).ask.act(read) } }));
+  await settle(call('timed-out', 10));
+  boxes.get('waiting').tell.add(2);
+  for (const [id, n] of [
+    ['new', 0],
+    ['waiting', 2],
+    ['timed-out', 0],
+  ] as const)
+    expect(await settle(askers.get('a').ask.read(id, { timeoutMs: 200 }))).toBe(n);
+});
+
+test('outbox messages to more entities than may wait stay in the store, and each is handled once', async () => {
+  const { act, call, simulation, loadedCount } = await openLimited();
+  const ids = Array.from({ length: 1_300 }, (_, at) => `to${at}`);
+  for (const some of [ids.slice(0, 650), ids.slice(650)])
+    void call((ctx) => some.forEach((id) => ctx.outbox(Box, id).tell.add(1)));
+  await simulation.advance(30_000);
+  expect(loadedCount()).toBeLessThan(20);
+  const totals = [];
+  for (const id of ids) totals.push(await act((ctx) => ctx.state.n, id));
+  expect(new Set(totals)).toEqual(new Set([1]));
+});
+
+test('while a collection has just left the heap almost full, no entity starts', async () => {
+  const { world, act, call, simulation } = await openLimited();
+  let collect = (_: number): void => {};
+  Object.assign(world.seat('a').runtime, {
+    heapMaxBytes: () => 1_000,
+    onHeapCollected: (listener: typeof collect) => ((collect = listener), () => {}),
+  });
+  await act(add);
+  collect(851);
+  let result: unknown;
+  void call(add, 'new').then((value) => (result = value));
+  await simulation.advance(1_900);
+  expect(result).toBeUndefined();
+  await simulation.advance(200);
+  expect(result).toBe(1);
 });

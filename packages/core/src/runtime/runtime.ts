@@ -73,12 +73,12 @@ export interface Runtime {
    */
   busyMs?(): number;
   /**
-   * Returns the size to which the heap may grow, in bytes.
+   * Returns the size to which the heap's old generation may grow, in bytes.
    * @defaultValue unknown, so a node has no default limit for the memory of its entities
    */
   heapMaxBytes?(): number;
   /**
-   * Calls the listener soon after each full garbage collection, with the bytes that the heap still uses. Returns a
+   * Calls the listener soon after each full garbage collection, with the bytes that the old generation still uses. Returns a
    * function that ends the calls.
    * @defaultValue a node relies on its estimate of the memory of its entities
    */

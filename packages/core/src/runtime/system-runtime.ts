@@ -4,11 +4,10 @@
 import { randomFillSync } from 'node:crypto';
 import { lookup } from 'node:dns/promises';
 import { scheduler } from 'node:timers/promises';
-import { getHeapStatistics } from 'node:v8';
 
 import type { Runtime, Timer } from './runtime.ts';
 import { SystemContext } from './system-context.ts';
-import { onHeapCollected } from './system-heap.ts';
+import { heapMaxBytes, onHeapCollected } from './system-heap.ts';
 import { runInEmptyContext } from './system-empty-context.ts';
 import { LoopDelayMonitor } from './system-loop-delay.ts';
 import { systemMachine } from './system-machine.ts';
@@ -68,7 +67,7 @@ export function systemRuntime(): Runtime {
       return 0;
     },
     busyMs: () => performance.now() - performance.nodeTiming.idleTime,
-    heapMaxBytes: () => getHeapStatistics().heap_size_limit,
+    heapMaxBytes,
     onHeapCollected,
     asyncContext: <T>() => new SystemContext<T>(),
     machine: systemMachine(),

@@ -24,7 +24,7 @@ import { isDeleteCall } from './deletions.ts';
 import type { EntityMail, MailReceiver } from './entity-mail.ts';
 import { ExpiryGate, isExpiryCheck } from '../reminders/expiry-gate.ts';
 import type { Backlog } from '../shedding/backlog.ts';
-import type { Resident } from './memory-limit.ts';
+import { type LoadingEntity, memoryFullError } from './load-admission.ts';
 import { readOnlyError, ReadOnlyMode } from './read-only-mode.ts';
 import type { TypeContext } from '../context/type-context.ts';
 
@@ -43,6 +43,8 @@ export interface ActivationOptions extends EntityLocation {
 
 /** The host that an activation belongs to. */
 export interface ActivationHost {
+  /** True while entities wait for memory before they start. */
+  readonly isShortOfMemory: boolean;
   readonly context: TypeContext;
   /** Undefined if the entity type has no store. */
   readonly reminders: Reminders | undefined;
@@ -85,7 +87,7 @@ export function notLoadedError(cause: unknown): ActorError {
   return new ActorError('ACTOR_STORAGE_UNAVAILABLE', why, { cause, outcome: 'none' });
 }
 
-export class Activation implements Tenure, MailReceiver, Resident, RemindedEntity, WritingEntity {
+export class Activation implements Tenure, MailReceiver, LoadingEntity, RemindedEntity, WritingEntity {
   readonly entityId: string;
   readonly shard: Shard;
   /**
@@ -107,6 +109,7 @@ export class Activation implements Tenure, MailReceiver, Resident, RemindedEntit
   lastUsedMs: number;
   queuedMs = 0;
   countedBytes = 0;
+  isAwaitedByHandler = false;
   /** The error that prevented the entity from starting. */
   startFailure: { readonly error: unknown } | undefined = undefined;
   /**
@@ -603,7 +606,8 @@ export class Activation implements Tenure, MailReceiver, Resident, RemindedEntit
     if (leftMs === Infinity) return undefined;
     return runtime.after(Math.max(0, leftMs * loadWaitFraction), () => {
       this.#waitingMessages?.delete(envelope);
-      this.#host.context.refuse(this.entityId, envelope, notLoadedError(this.loadError));
+      const cause = this.loadError ?? (this.#host.isShortOfMemory ? memoryFullError() : undefined);
+      this.#host.context.refuse(this.entityId, envelope, notLoadedError(cause));
       if (this.#isTriggeredByMessage && this.waiting === 0 && !this.hasTakenDeleteCall)
         this.#host.discardUnstarted(this);
     });

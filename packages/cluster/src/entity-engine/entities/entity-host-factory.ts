@@ -43,7 +43,7 @@ export interface EntityHostFactoryOptions
   readonly peerClocks: PeerClocks;
   readonly handovers: Handovers;
   readonly departure: Departure;
-  readonly memoryLimit: MemoryLimit;
+  readonly memoryLimit: MemoryLimit | undefined;
   readonly hosts: ReadonlyMap<string, EntityHost>;
 }
 

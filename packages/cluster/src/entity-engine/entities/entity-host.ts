@@ -40,6 +40,7 @@ import type { ShardSet } from '../shards/shard-set.ts';
 import type { LoadShedder } from '../shedding/load-shedder.ts';
 import { entityAddress } from '../context/entity-address.ts';
 import { IdleScan } from './idle-scan.ts';
+import { isAwaitedByHandler, LoadAdmission, memoryFullError } from './load-admission.ts';
 import type { LocalPayloads } from './local-payloads.ts';
 import { estimateEntityBytes, type MemoryLimit } from './memory-limit.ts';
 import { ShardDrains, type ShardDrainsOptions } from './shard-drains.ts';
@@ -93,6 +94,8 @@ export class EntityHost implements LocalEntities, ActivationHost {
   readonly #stateLoader: StateLoader | undefined;
   /** Undefined if the entity type has no store. */
   readonly #unreadableStates: UnreadableStates | undefined;
+  /** Undefined if the entity type has no store, or memory is not limited. */
+  readonly #admission: LoadAdmission | undefined;
   readonly #shardDrains: ShardDrains;
   readonly #handover: ShardHandover;
   readonly #idleScan: IdleScan;
@@ -128,7 +131,10 @@ export class EntityHost implements LocalEntities, ActivationHost {
     const unreadable = typeStore && new UnreadableStates({ runtime, logger, isHere });
     this.#rememberedEntities = remembered;
     this.#unreadableStates = unreadable;
-    this.#stateLoader = unreadable && new StateLoader({ ...options, typeStore, remembered, unreadable });
+    const admission = typeStore && options.memoryLimit && new LoadAdmission(options.memoryLimit);
+    this.#admission = admission;
+    this.#stateLoader =
+      unreadable && new StateLoader({ ...options, typeStore, remembered, unreadable, admission });
     this.#idleScan = new IdleScan(runtime, shards, config.passivateAfterMs);
     this.#unsubscribeFromGate = options.gate.onOpen(() => this.#startHeldWork());
   }
@@ -196,6 +202,10 @@ export class EntityHost implements LocalEntities, ActivationHost {
     return this.#shards.latest(shard)?.activations.get(id);
   }
 
+  get isShortOfMemory(): boolean {
+    return this.#admission?.isShortOfMemory === true;
+  }
+
   get mayPassivateEarly(): boolean {
     // An entity without a store would lose its state, and a remembered one would not be started again after a crash.
     return (
@@ -229,12 +239,14 @@ export class EntityHost implements LocalEntities, ActivationHost {
 
   /**
    * Makes an entity read its outbox messages from the queue named `source`, and loads the entity if
-   * necessary. It does nothing if this node doesn't own the entity's shard.
+   * necessary. It does nothing if this node doesn't own the entity's shard. If too many entities wait for their loads, the
+   * messages stay in the store until a scan finds them.
    */
   notifyOfQueuedMessages(id: string, number: number, source: string): void {
     const shard = this.#shardForAutoActivation(number);
     if (shard === undefined) return;
-    if (!shard.activations.has(id)) void this.#activate(id, { shard, isNotified: true });
+    if (!shard.activations.has(id) && this.#admission?.isFull !== true)
+      void this.#activate(id, { shard, isNotified: true });
     this.find(id, number)?.notifyOfQueuedMessages(source);
   }
 
@@ -272,6 +284,8 @@ export class EntityHost implements LocalEntities, ActivationHost {
     const admission = shedder.admit(envelope, known ?? { entityId: id, backlog }, nowMs);
     if (admission === 'held') recordArrival(envelope, nowMs);
     else if (admission === 'rejected') this.#shed(id, envelope);
+    else if (known === undefined && this.#admission?.isFull === true && !isAwaitedByHandler(envelope))
+      this.#rejectForBacklog(envelope, () => this.#options.refuse(id, envelope, memoryFullError()));
     else if (known === undefined)
       void this.#activate(
         id,
@@ -281,6 +295,7 @@ export class EntityHost implements LocalEntities, ActivationHost {
     else if (known.waiting >= waitingMessagesMax) this.#refuseExcess(id, envelope);
     else {
       known.lastUsedMs = nowMs;
+      if (known.actor === undefined && isAwaitedByHandler(envelope)) this.#admission?.expedite(known);
       known.send(envelope);
       if (known.waiting > (this.#mostBackloggedActivation?.waiting ?? 0))
         this.#mostBackloggedActivation = known;
@@ -452,7 +467,8 @@ export class EntityHost implements LocalEntities, ActivationHost {
     });
     if (activation.isInLeavingShard) this.#handover.scheduleCheck();
     shard.activations.set(id, activation);
-    this.#options.memoryLimit?.add(activation, estimateEntityBytes(isPersistent ? 0 : undefined));
+    this.#admission?.add(activation, first);
+    if (!isPersistent) this.#options.memoryLimit?.add(activation, estimateEntityBytes(undefined));
     // Clear the shard's cached status, so that the next ownership check doesn't skip the shard and miss this
     // new activation. If the shard has a new epoch by now, clear the status of its newer `Shard` object,
     // which is the one that gets checked.
@@ -545,6 +561,7 @@ export class EntityHost implements LocalEntities, ActivationHost {
   #removeActivation(activation: Activation): void {
     const { entityId, shard } = activation;
     const { type, outbox } = this.#options;
+    this.#admission?.remove(activation);
     this.#options.memoryLimit?.remove(activation);
     activation.reminders?.release();
     for (const source of activation.closeInbox()) outbox?.notify(`${type}/${entityId}`, source);

@@ -2,10 +2,13 @@
 // estimated from the stored sizes. The estimate misses `ctx.local`, unusual states and whatever else shares the heap, so
 // a full garbage collection that leaves the heap short of room also passivates half of the entities.
 //
+// Above the limit, further entities wait before they start. A heap that is short of room lowers the limit for a while.
+//
 // The entities form a queue in the order of their loads. One that was used since it joined the queue goes to the back
 // instead of being passivated (the "second chance" algorithm), so a message costs no reordering.
 
 import type { CapacityUsage, Logger, Runtime, Timer, Unsubscribe } from '@actor/core';
+import { StartQueue } from './start-queue.ts';
 
 /** A loaded entity. Only `MemoryLimit` changes its two numbers. */
 export interface Resident {
@@ -30,10 +33,20 @@ export interface MemoryLimitOptions {
  */
 const passivationFraction = 0.75;
 /**
- * The fraction of the heap's limit that a full collection may leave in use. The limit includes the young generation, and
- * the next collection comes only halfway to it, so a higher fraction would be too late.
+ * The fraction of the heap's limit that a full collection may leave in use. The next collection comes only halfway to
+ * the limit, so a higher fraction would be too late.
  */
 const heapUsedFraction = 0.5;
+/** A collection that leaves this fraction in use lets no entity start. */
+const heapFullFraction = 0.85;
+/** How long a collection's result holds. A heap that stays short of room is soon collected again. */
+const heapShortageMs = 2_000;
+const heapRecoveryFactor = 1.25;
+/** A part of the limit that is too small to endanger the heap. */
+const smallFraction = 1 / 16;
+/** An entity that waits for its load takes about a quarter of this, with its message and its caller. */
+const limitBytesPerWaitingLoad = 16_000;
+const [waitingLoadsMin, waitingLoadsMax] = [1_000, 100_000];
 const entityWithStoreBytes = 6_000;
 const entityWithoutStoreBytes = 1_500;
 /** An entity holds its stored bytes, and the decoded state, which is usually about twice as large. */
@@ -44,7 +57,7 @@ const retryMinMs = 10;
 const retryMaxMs = 1_000;
 
 const stuckWarning =
-  'The loaded entities exceed entitiesMaxBytes, and no more of them can be passivated. They are busy, have streams, watchers or timers, or their type stays loaded. Add nodes, or raise the limit together with that of the heap.';
+  'The loaded entities exceed entitiesMaxBytes, and no more of them can be passivated, so only a few more are loaded each second. They are busy, have streams, watchers or timers, or their type stays loaded. Add nodes, or raise the limit together with that of the heap.';
 
 const heapWarning =
   'More than half of the heap is in use after a garbage collection. While that lasts, each collection passivates half of the loaded entities. Add nodes, lower entitiesMaxBytes, or raise --max-old-space-size.';
@@ -56,7 +69,12 @@ export const estimateEntityBytes = (storedBytes: number | undefined): number =>
     : entityWithStoreBytes + bytesPerStoredByte * storedBytes;
 
 export class MemoryLimit {
+  /** How many entities of one type may load or wait for their loads. */
+  readonly waitingLoadsMax: number;
+  readonly starts: StartQueue<Resident>;
   readonly #options: MemoryLimitOptions;
+  #heapShortage: { readonly maxBytes: number; readonly isFull: boolean; readonly timer: Timer } | undefined;
+  #passivatedBytes = 0;
   readonly #queue = new Set<Resident>();
   #bytes = 0;
   /** The total that the next or running sweep must reach because the heap is short of room. */
@@ -76,10 +94,21 @@ export class MemoryLimit {
 
   constructor(options: MemoryLimitOptions) {
     this.#options = options;
+    const fittingLoads = Math.floor(options.entitiesMaxBytes / limitBytesPerWaitingLoad);
+    this.waitingLoadsMax = Math.max(waitingLoadsMin, Math.min(waitingLoadsMax, fittingLoads));
+    this.starts = new StartQueue({
+      runtime: options.runtime,
+      room: () => {
+        if (this.#isStopped || this.#heapShortage?.isFull === true) return 'none';
+        return this.#bytes > this.#maxBytes ? 'overdraft' : 'enough';
+      },
+      add: (entity, bytes) => this.add(entity, bytes),
+      stepBytes: options.entitiesMaxBytes * smallFraction,
+    });
   }
 
   add(entity: Resident, bytes: number): void {
-    if (this.#options.entitiesMaxBytes === Infinity || this.#isStopped) return;
+    if (this.#isStopped) return;
     this.#unsubscribeFromHeap ??= this.#options.runtime.onHeapCollected?.((used) =>
       this.#onHeapCollected(used),
     );
@@ -97,6 +126,7 @@ export class MemoryLimit {
     this.#queue.delete(entity);
     this.#bytes -= entity.countedBytes;
     entity.countedBytes = 0;
+    this.starts.remove(entity);
   }
 
   capacity(): readonly CapacityUsage[] {
@@ -111,23 +141,47 @@ export class MemoryLimit {
   stop(): void {
     this.#isStopped = true;
     this.#timer?.cancel();
+    this.#heapShortage?.timer.cancel();
+    this.starts.stop();
     this.#unsubscribeFromHeap?.();
   }
 
+  get #maxBytes(): number {
+    return Math.min(this.#options.entitiesMaxBytes, this.#heapShortage?.maxBytes ?? Infinity);
+  }
+
   get #isTooFull(): boolean {
-    return (
-      this.#bytes > Math.min(this.#options.entitiesMaxBytes * passivationFraction, this.#heapTargetBytes)
-    );
+    return this.#bytes > Math.min(this.#maxBytes * passivationFraction, this.#heapTargetBytes);
   }
 
   #onHeapCollected(usedBytes: number): void {
-    const { runtime, logger } = this.#options;
+    const { runtime, logger, entitiesMaxBytes } = this.#options;
     const heapMaxBytes = runtime.heapMaxBytes?.() ?? Infinity;
-    if (usedBytes <= heapMaxBytes * heapUsedFraction || this.#bytes === 0) return;
+    if (usedBytes <= heapMaxBytes * heapUsedFraction || this.#bytes === 0) return this.#easeHeapShortage();
     if (!this.#hasWarnedOfHeap) logger.warn({ usedBytes, heapMaxBytes }, heapWarning);
     this.#hasWarnedOfHeap = true;
     this.#heapTargetBytes = this.#bytes / 2;
+    this.#setHeapShortage(
+      Math.max(this.#heapTargetBytes / passivationFraction, entitiesMaxBytes * smallFraction),
+      usedBytes > heapMaxBytes * heapFullFraction,
+    );
     this.#sweepIfTooFull();
+  }
+
+  /** Raises the limit in steps, because the estimate has proved too low. */
+  #easeHeapShortage(): void {
+    if (this.#heapShortage === undefined) return;
+    this.#setHeapShortage(this.#heapShortage.maxBytes * heapRecoveryFactor, false);
+    this.starts.advance();
+  }
+
+  #setHeapShortage(maxBytes: number, isFull: boolean): void {
+    const { runtime, entitiesMaxBytes } = this.#options;
+    this.#heapShortage?.timer.cancel();
+    this.#heapShortage =
+      isFull || maxBytes < entitiesMaxBytes
+        ? { maxBytes, isFull, timer: runtime.after(heapShortageMs, () => this.#easeHeapShortage()) }
+        : undefined;
   }
 
   #enqueue(entity: Resident): void {
@@ -155,6 +209,7 @@ export class MemoryLimit {
    */
   readonly #sweep = (): void => {
     this.#skipsLeft = 2 * this.#queue.size;
+    this.#passivatedBytes = 0;
     this.#step();
   };
 
@@ -175,16 +230,21 @@ export class MemoryLimit {
 
   #examine(entity: Resident): void {
     this.#queue.delete(entity);
-    if (entity.lastUsedMs === entity.queuedMs && entity.tryPassivate()) this.remove(entity);
-    else {
+    const bytes = entity.countedBytes;
+    if (entity.lastUsedMs === entity.queuedMs && entity.tryPassivate()) {
+      this.#passivatedBytes += bytes;
+      this.remove(entity);
+    } else {
       this.#skipsLeft -= 1;
       this.#enqueue(entity);
     }
   }
 
-  /** Waits for entities to finish their work. The wait starts short, because most are busy only for one write. */
+  /** Waits for entities to finish their work. The wait starts short, because most are busy only for one write, and stays short while sweeps make room for waiting entities. */
   #retryLater(): void {
     const { runtime, logger, entitiesMaxBytes } = this.#options;
+    if (!this.starts.isEmpty && this.#passivatedBytes >= this.#maxBytes * smallFraction)
+      this.#retryMs = retryMinMs;
     const isStuck = this.#retryMs === retryMaxMs && this.#bytes > entitiesMaxBytes;
     if (isStuck && !this.#isStuck) logger.warn({ bytes: this.#bytes, entitiesMaxBytes }, stuckWarning);
     this.#isStuck = isStuck;
