@@ -61,8 +61,7 @@ export function manyEntities(cluster: ClusterManager, entity: Entity, given: obj
   requireValidTotals(entity, totals, options.args);
   const all = Object.values(totals);
   const fieldsOf = (state: unknown): Fields => options.index?.fields(state) ?? {};
-  const exists = (id: string): Promise<boolean> => entities.exists(id);
-  const checked = withMatchCheck(withTotalMessages(entity, exists), fieldsOf, exists);
+  const checked = withMatchCheck(withTotalMessages(entity), fieldsOf);
   const hosted = withReports(checked, all, cluster);
   const entities: FindableEntities<Protocol> = cluster.entities(hosted, {
     ...options,
@@ -85,7 +84,7 @@ export function manyEntities(cluster: ClusterManager, entity: Entity, given: obj
   const groups = Object.entries(totals).map(([name, one]) => {
     // The `onStart` of a deleted member could store it again.
     const ledgerOf = async (id: string) =>
-      (await exists(id)) ? members.get(id).ask['totals-ledger'](one.name) : undefined;
+      (await entities.exists(id)) ? members.get(id).ask['totals-ledger'](one.name) : undefined;
     return [
       name,
       cluster.entities(groupEntity(one, ledgerOf), { store, stateLoss, where, hooks: { library: 'helper' } }),

@@ -4,7 +4,7 @@
 import { Buffer } from 'node:buffer';
 import { types } from 'node:util';
 import { ask, type AskSpec, type Entity, protocol as defineProtocol, tell } from '@actor/core';
-import { conform, toTaggedJson } from '@actor/core/plugin';
+import { conform, hasStoredState, toTaggedJson } from '@actor/core/plugin';
 import { type AnyContext, extendEntity, handlersOf } from './extend-entity.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;
@@ -50,14 +50,10 @@ function compare(value: unknown, bound: unknown): number {
   return Buffer.compare(Buffer.from(value), Buffer.from(bound as string));
 }
 
-export function withMatchCheck(
-  entity: Entity,
-  fieldsOf: (state: unknown) => Fields,
-  exists: (id: string) => Promise<boolean>,
-): Entity {
+export function withMatchCheck(entity: Entity, fieldsOf: (state: unknown) => Fields): Entity {
   async function callIfMatch(ctx: AnyContext, call: CheckedCall): Promise<MatchReply> {
     // A deleted entity starts again with the initial state, which may match.
-    if (!matches(fieldsOf(ctx.state), call.where) || !(await exists(ctx.entityId))) return undefined;
+    if (!matches(fieldsOf(ctx.state), call.where) || !hasStoredState(ctx)) return undefined;
     const payload = parsePayload(entity, call);
     const reply = await handlersOf(entity).on[call.ask]?.(ctx, payload as never);
     if (call.log !== undefined)

@@ -2,7 +2,7 @@
 
 import type { ClusterManager } from '@actor/cluster';
 import { type ActorRef, ask, type AskSpec, type Entity, type Reminder, tell } from '@actor/core';
-import { assert, messageOf, optionsError } from '@actor/core/plugin';
+import { assert, hasStoredState, messageOf, optionsError } from '@actor/core/plugin';
 import { type AnyContext, extendEntity, type Handler, type Handlers, handlersOf } from './extend-entity.ts';
 import { measure } from './measurement.ts';
 import type { Ledger } from './member-ledger.ts';
@@ -43,11 +43,11 @@ async function convertExpiry(ctx: AnyContext): Promise<void> {
 }
 
 /** Adds the messages even if there is no total, because the previous or the next deploy may have one. */
-export function withTotalMessages(entity: Entity, exists: (id: string) => Promise<boolean>): Entity {
+export function withTotalMessages(entity: Entity): Entity {
   const on: Record<string, Handler> = {
     async recount(ctx) {
       // The ledger would store an entity that doesn't exist.
-      if (await exists(ctx.entityId)) reportAll(ctx, true);
+      if (hasStoredState(ctx)) reportAll(ctx, true);
     },
     [reportName](ctx) {
       ctx.forget(reportName);

@@ -41,6 +41,12 @@ export interface TransactionHost extends ContextOwner {
   createCaller(): Caller;
 }
 
+/**
+ * Returns what `exists(id)` would for the `durable()` entity whose handler has this `ctx`, without a read of the store.
+ * @experimental
+ */
+export const hasStoredState = (ctx: object): boolean => (ctx as TransactionContext).hasStoredState;
+
 export class TransactionContext
   extends BaseContext
   implements DurableContext<Messages, unknown, unknown, unknown, unknown>
@@ -87,6 +93,10 @@ export class TransactionContext
 
   set state(state: unknown) {
     this.#transaction.draft.state = state;
+  }
+
+  get hasStoredState(): boolean {
+    return this.#transaction.store.hasState;
   }
 
   record(event: unknown): void {

@@ -133,6 +133,10 @@ export class EntityTransactions implements TransactionStore {
     return !this.#hasState && isDeepStrictEqual(initial, current);
   }
 
+  get hasState(): boolean {
+    return this.#hasState;
+  }
+
   get hasHandover(): boolean {
     return this.#target.entity.changes?.hasHandover === true;
   }
