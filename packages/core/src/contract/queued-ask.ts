@@ -2,10 +2,10 @@
 //
 // ```
 // {"name":"$ask","payload":{"id":"…","name":"pay","payload":5},"onFailure":"workflow-reply"}
-// {"name":"workflow-reply","payload":{"to":"7","payload":{"id":"…"},"failure":{"reason":"replied","value":95}}}
+// {"name":"workflow-reply","payload":{"payload":{"id":"…"},"failure":{"reason":"replied","value":95}}}
 // ```
 //
-// A reply has the form of an `onFailure` message, and is stored in the same way.
+// A reply is stored like an `onFailure` message. Earlier releases added the other fields of one, which nothing reads.
 
 import type { DeliveryFailure } from './outbox.ts';
 import type { MessageContent } from './message-content.ts';

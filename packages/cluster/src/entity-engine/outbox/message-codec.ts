@@ -154,22 +154,20 @@ export function createFailureMessage(message: QueuedMessage, failure: string, ru
       sender,
       content: toJson({ ...original, receiver, failure: reason }),
     };
-  const returned =
-    original.name === queuedAskName ? { id: (original.payload as QueuedAsk).id } : original.payload;
-  const payload = { to: parseEntityKey(receiver).id, payload: returned, failure: reason };
+  const { headers, isNormalized } = original;
+  const toSender = (content: object): NewMessage => ({
+    ...fresh,
+    receiver: sender,
+    sender: receiver,
+    content: toJson({ name: onFailure, ...content, headers, ...subjectFieldsOf(original) }),
+  });
+  if (original.name === queuedAskName)
+    return toSender({ payload: { payload: { id: (original.payload as QueuedAsk).id }, failure: reason } });
+  const payload = { to: parseEntityKey(receiver).id, payload: original.payload, failure: reason };
   // The name of a versioned message is already part of `onFailure`.
   const { name, version } = parseStoredName(original.name);
   const failedName = version === 1 || original.startOptions !== undefined ? name : undefined;
-  const { headers, isNormalized } = original;
-  const content = toJson({
-    name: onFailure,
-    payload,
-    headers,
-    failedName,
-    isNormalized,
-    ...subjectFieldsOf(original),
-  });
-  return { ...fresh, receiver: sender, sender: receiver, content };
+  return toSender({ payload, failedName, isNormalized });
 }
 
 /** Returns whose data a message is, and whether its sender or receiver waits for it. */

@@ -9,6 +9,7 @@ import { ActorError, type Protocol, type StandardSchema, type Undelivered } from
 import {
   messageVersionOf,
   parseStoredName,
+  queuedAskName,
   queuedCancelName,
   queuedStartName,
   snapshotOf,
@@ -41,7 +42,7 @@ export class MessageVersions {
    * count for that: after a restart, an `onFailure` message can arrive before any handler has passed it again.
    */
   toStored(type: string, message: MessageContent, given: Protocol | undefined): MessageContent {
-    if (message.onFailure === undefined) return message;
+    if (message.onFailure === undefined || message.name === queuedAskName) return message;
     const { failedName, version } = parseStoredName(message.onFailure);
     const known = this.#options.protocolOf(type);
     if (
