@@ -295,14 +295,18 @@ export abstract class Receiver extends Lifecycle implements Recipient, WaitingAc
   stash(): void {
     const { mailbox } = this;
     if (mailbox?.method === undefined || mailbox.isStashed || this.isCalledFromCurrentRun() === false) return;
+    this.addToStash(mailbox, mailbox.envelope());
+    mailbox.isStashed = true;
+  }
+
+  protected addToStash(mailbox: Mailbox, envelope: Envelope): void {
     const { stashMax } = this.blueprint;
     const stash = (mailbox.stash ??= []);
     if (stash.length >= stashMax) mailbox.stash = stash.filter((one) => !this.discardIfWithdrawn(one));
     if (mailbox.stash.length >= stashMax) throw stashFullError(this.address, stashMax);
-    mailbox.stash.push(mailbox.envelope());
-    mailbox.isStashed = true;
-    if (mailbox.reply?.kind === 'ask') mailbox.reply.ticket?.onStashed();
-    mailbox.reply?.onAside?.();
+    mailbox.stash.push(envelope);
+    if (envelope.reply?.kind === 'ask') envelope.reply.ticket?.onStashed();
+    envelope.reply?.onAside?.();
   }
 
   unstashAll(): void {

@@ -23,7 +23,8 @@ export interface TakenMessage {
   requireUnconsumed(): void;
   /**
    * Makes the entity's next `save` or `record` consume the message, which must store its effect. From then on only that
-   * write decides whether the message is delivered again, even if the handler fails.
+   * write decides whether the message is delivered again, even if the handler fails. The next queued message
+   * enters the mailbox at once.
    * @throws as `requireUnconsumed` does.
    */
   consumeWithNextWrite(): void;

@@ -6,10 +6,11 @@
 
 import { ActorError, isActorErrorCode } from '@actor/core';
 import type { QueuedReply } from '@actor/core/internal';
-import type { Change, History } from './history.ts';
+import { type Change, hasEnded, type History } from './history.ts';
+import { isStrict } from './keys.ts';
 import type { CallRecord, Summary } from './records.ts';
 import { parseStepId } from './step-id.ts';
-import type { Serialized, ValueCodec } from './values.ts';
+import { type Serialized, serializedByteLength, type ValueCodec } from './values.ts';
 
 export interface Call {
   /** The name of the call in the history. */
@@ -27,8 +28,14 @@ export interface UnsentCall {
 
 type CallOutcome = { readonly value: unknown } | { readonly error: ActorError };
 
-/** The most calls that a run has in flight. Their replies must fit into the half of its state that the history leaves free. */
-export const callsInFlightMax = 6;
+/** The most calls that a workflow function has in flight. */
+const waveCallsMax = 100;
+/** The same if the run stores each reply as it arrives. They must all fit into the half of its state that the history leaves free. */
+export const unqueuedCallsMax = 6;
+/** The limit for the payloads of the calls in flight, so that one write can send them all. */
+const wavePayloadsMaxBytes = 600_000;
+/** Further replies wait in their queue while those that the function has not taken have this size. */
+const storedRepliesMaxBytes = 256_000;
 
 export const isInFlight = ({ outcome }: CallRecord): boolean => outcome === undefined;
 
@@ -41,8 +48,29 @@ export const findAwaitedCalls = ({ waits }: History, { state, step }: Summary): 
     parseStepId(id).name === step ? calls.filter(isInFlight) : [],
   );
 
-export const countCalls = ({ waits }: History): number =>
-  Object.values(waits).reduce((sum, { calls = [] }) => sum + calls.length, 0);
+/**
+ * Returns true if the workflow function may have these calls in flight together. The previous release stores each reply
+ * as it arrives, and a non-strict round can't move a refusal to a history page.
+ */
+export const fitsInWave = (history: History, calls: readonly Call[], isUpgraded: boolean): boolean =>
+  calls.length <= (isUpgraded && isStrict(history) ? waveCallsMax : unqueuedCallsMax) &&
+  calls.reduce((sum, { payload }) => sum + serializedByteLength(payload), 0) <= wavePayloadsMaxBytes;
+
+/** Returns the size of the replies that the workflow function has not taken yet. */
+export const measureStoredReplies = ({ waits }: History): number =>
+  Object.entries(waits).reduce(
+    (sum, [id, { calls }]) => sum + (id.startsWith('call ') ? serializedByteLength(calls?.[0]?.outcome) : 0),
+    0,
+  );
+
+export const hasRoomForReply = (history: History): boolean =>
+  hasEnded(history.summary) || measureStoredReplies(history) < storedRepliesMaxBytes;
+
+/** Returns the reply without its value, or without the details of its refusal. */
+export const withoutValue = ({ payload, failure }: QueuedReply): QueuedReply => ({
+  payload,
+  failure: { ...failure, ...(failure.reason === 'refused' ? { details: {} } : { value: undefined }) },
+});
 
 /** Returns the change that stores the outcome of a call, or undefined if the run doesn't wait for it. */
 export function recordCallOutcome(

@@ -34,7 +34,7 @@ export async function dryRun(options: DryRunOptions): Promise<Replay> {
     runtime,
     isInStep: () => false,
     holdContext: runtime.asyncContext(),
-    mayUsePools: true,
+    isUpgraded: true,
     readView: never,
     startChild: never,
     cancelChild: never,

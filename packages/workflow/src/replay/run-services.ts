@@ -27,8 +27,8 @@ export interface RunServices {
   isInStep(token: string): boolean;
   /** The holds inside which the calling code of a workflow function runs. */
   readonly holdContext: AsyncContext<HoldScope>;
-  /** False while the previous release must be able to replay every run. */
-  readonly mayUsePools: boolean;
+  /** False while the previous release must be able to continue every run. */
+  readonly isUpgraded: boolean;
   /** Reads the view `method` of an entity once, with the parameters in `payload`. */
   readView(protocol: Protocol, read: Call, signal: AbortSignal): Promise<unknown>;
   startChild(

@@ -11,7 +11,7 @@ import { isError } from '@actor/core/plugin';
 import { WorkflowError } from '../contract/workflow-error.ts';
 import {
   type Call,
-  callsInFlightMax,
+  unqueuedCallsMax,
   isInFlight,
   readCallOutcome,
   type UnsentCall,
@@ -163,7 +163,7 @@ export class UndoAttempt {
   takeUnsentCalls(records: readonly CallRecord[]): readonly UnsentCall[] {
     if (this.phase === 'running' && records.some(isInFlight)) this.#enter('suspended');
     if (this.phase !== 'running') return [];
-    const unsent = [...this.#openCalls].slice(0, callsInFlightMax);
+    const unsent = [...this.#openCalls].slice(0, unqueuedCallsMax);
     const changed = unsent.find((one) => this.#replacesEarlierCall(one, records));
     const bytes = records.reduce(
       (sum, { id, outcome }) => sum + id.length + serializedByteLength(outcome),

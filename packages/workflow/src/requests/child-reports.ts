@@ -28,6 +28,6 @@ export async function handleChildReport(runner: Runner, request: SendRequest): P
     if (isAwaited) addDetachedChildren(runner, [child]);
   }
   const isNeeded = mayCancel && isDetachedChild(history, key);
-  await (isRepeated ? runner.flush() : handleSendRequest(runner, request));
+  await (isRepeated ? runner.flush({ isShared: true }) : handleSendRequest(runner, request));
   return isNeeded || undefined;
 }

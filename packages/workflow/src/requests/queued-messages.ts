@@ -6,10 +6,12 @@ import { isActorError } from '@actor/core';
 import type { QueuedReply, TakenMessage } from '@actor/core/internal';
 import { convertErrorToRefusal, type StartRequest } from '../handle/messages.ts';
 import { WorkflowError } from '../contract/workflow-error.ts';
+import { hasRoomForReply, withoutValue } from '../history/calls.ts';
+import { mayEndWithoutCode } from '../replay/recorded-undo.ts';
 import { hasEnded } from '../history/history.ts';
 import { toEndListener } from '../runs/end-notice.ts';
 import { applyWaitingCancel, type QueuedStartState } from './queued-starts.ts';
-import { handleSendRequest, hasRoomFor, serializePayload } from './requests.ts';
+import { handleSendRequest, hasRoomFor, replyLater, type ReplyLater, serializePayload } from './requests.ts';
 import type { Runner } from '../runs/runner.ts';
 import { start } from './start.ts';
 
@@ -83,19 +85,33 @@ export async function handleQueuedTell(
         { message: name },
         'dropped an unread message of a run that is over, and full or deleted',
       );
-    await runner.flush();
+    await runner.flush({ isShared: true });
   }
 }
 
-/** Stores the reply to a call. A reply that the run doesn't await is dropped. */
-export function handleCallReply(runner: Runner, reply: QueuedReply, message: TakenMessage): Promise<void> {
+/**
+ * Stores the reply to a call. A reply that the run doesn't await is dropped. If the run has no room for it, the reply
+ * stays in its queue until the workflow function has taken earlier ones.
+ */
+export function handleCallReply(
+  runner: Runner,
+  reply: QueuedReply,
+  message: TakenMessage,
+): Promise<void> | ReplyLater {
   message.requireUnconsumed();
-  const change = runner.journal.acceptReply(reply);
+  const { history } = runner.journal;
+  const isFull = !hasRoomForReply(history);
+  if (isFull && !mayEndWithoutCode(history)) {
+    runner.journal.hasStashedReply = true;
+    return replyLater;
+  }
+  // A cancelled run without an `undo` has no use for the value, and its function may never take a reply again.
+  const change = runner.journal.acceptReply(isFull ? withoutValue(reply) : reply);
   if (change !== undefined) {
     runner.submit(change);
     message.consumeWithNextWrite();
   }
-  return runner.flush();
+  return runner.flush({ isShared: true });
 }
 
 /**

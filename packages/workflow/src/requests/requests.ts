@@ -104,9 +104,31 @@ export async function handleSendRequest(
   queued?: TakenMessage,
 ): Promise<unknown> {
   const { node, workflow } = runner.host;
-  const { history } = runner.journal;
   const { name, key = node.createUniqueToken() } = request;
-  const kind = workflow.protocol.methods.get(name)?.kind;
+  try {
+    await acceptMessage(runner, request, key, queued);
+  } catch (error) {
+    if (runner.journal.unstoredChanges.length === 0) throw error;
+    // A rejection must not reveal an earlier message that is not stored, or be due to one that is about to be consumed.
+    await runner.flush();
+    await acceptMessage(runner, request, key, queued);
+  }
+  await runner.flush({ isShared: true });
+  return workflow.protocol.methods.get(name)?.kind === 'ask'
+    ? replyTo(runner, { ...request, key })
+    : undefined;
+}
+
+/** Adds a message to the inbox, unless the run has or doesn't want it. If this rejects, it has changed nothing. */
+async function acceptMessage(
+  runner: Runner,
+  request: MessageRequest,
+  key: string,
+  queued: TakenMessage | undefined,
+): Promise<void> {
+  const { history } = runner.journal;
+  const { name } = request;
+  const kind = runner.host.workflow.protocol.methods.get(name)?.kind;
   if (name === 'run' || kind === 'stream' || (kind === undefined && name !== childOutcomeMessageName))
     throw new ActorError(
       'ACTOR_UNKNOWN_MESSAGE',
@@ -117,10 +139,10 @@ export async function handleSendRequest(
   const isOver = hasEnded(history.summary) || history.schedule !== undefined;
   const isUnwanted =
     name === childOutcomeMessageName && (isOver || !key.startsWith(`${history.round?.token}-`));
+  if (isUnwanted) return;
   // The run has ended, so the message will be rejected or discarded. Wait until the end of the run is stored.
   // Otherwise a crash could make the run continue without this message.
-  if (isOver || isUnwanted) await runner.flush();
-  if (isUnwanted) return undefined;
+  if (isOver) await runner.flush();
   const matches = (one: { name: string; key: string } | undefined): boolean =>
     one?.key === key && one.name === name;
   const isInInbox = history.inbox.some(matches);
@@ -143,12 +165,10 @@ export async function handleSendRequest(
   const isConsumed = (): boolean =>
     (kind === 'ask' || request.ageMs !== undefined) &&
     history.entries.some(({ message }) => matches(message));
-  if (receipt === undefined && !isInInbox && !isConsumed()) {
-    addToInbox(runner, request, key);
-    queued?.consumeWithNextWrite();
-  }
-  await runner.flush();
-  return kind === 'ask' ? replyTo(runner, { ...request, key }) : undefined;
+  if (receipt !== undefined || isInInbox || isConsumed()) return;
+  queued?.requireUnconsumed();
+  addToInbox(runner, request, key);
+  queued?.consumeWithNextWrite();
 }
 
 /**

@@ -4,7 +4,6 @@
 
 import { pause } from '@actor/core/plugin';
 import type { WorkflowRunRound } from '../history/history.ts';
-import { isPagingMarker, createPagingMarker } from '../history/keys.ts';
 import { buildNextPage, type Page, restoreValues } from '../history/paged.ts';
 import type { Serialized } from '../history/values.ts';
 import { WorkflowError } from '../contract/workflow-error.ts';
@@ -115,15 +114,8 @@ export class Pages {
       const { ask } = host.pages.get(id);
       await host.node.send((options) => ask.write({ run, values }, options), signal);
       this.#isWriting = false;
-      // Discard the page if the run changed while the page was being written. After `run.again`, the page
-      // belongs to a history that no longer exists. After a cancellation, only undo entries may be appended
-      // to the history, but using a page may require appending a marker entry.
-      if (history.round !== round || history.cancellation !== undefined) return this.delete([id]);
-      if (!history.entries.some(isPagingMarker))
-        journal.applyChange({
-          is: 'entry',
-          entry: createPagingMarker(history.entries.at(-1)?.atMs ?? round?.beganMs ?? 0),
-        });
+      // After `run.again`, the page belongs to a history that no longer exists.
+      if (history.round !== round || history.summary.state === 'cancelled') return this.delete([id]);
       journal.applyChange({ is: 'page', id, steps: Object.keys(values) });
     });
   }

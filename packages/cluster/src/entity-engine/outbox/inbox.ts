@@ -34,6 +34,8 @@ const pageMessagesMax = 100;
 const skippingPageMessagesMax = 1_000;
 /** Fewer waiting messages mean a slow handler, and not an overload. */
 const backlogMin = 4;
+/** A page ends once the replies that the entity holds in its state have this length, so that they leave it. */
+const heldOutcomesMaxLength = 64_000;
 /** The inbox stops reading once this many messages are stashed. */
 const stashedMax = 100;
 
@@ -49,7 +51,7 @@ export class Inbox {
   /** The results of the current page's messages whose handlers have ended before their writes. They never reject. */
   readonly #queuedWrites: Promise<{ readonly error: unknown } | undefined>[] = [];
   #isRunning = false;
-  /** True if messages were erased since the current page was requested. */
+  /** True if the rest of the current page must be read again, for example because messages were erased. */
   #isPageStale = false;
   /** The times of the oldest notifications whose messages are being delivered, and have not been read yet. */
   #deliveringSinceMs: number | undefined;
@@ -198,7 +200,7 @@ export class Inbox {
       });
       this.#waitingCount = page.length;
       const skippedBefore = skippedSenders.size;
-      let deliveredCount = 0;
+      let [deliveredCount, heldOutcomesLength] = [0, 0];
       for (const message of page) {
         const { sender, attempts, dueMs } = message;
         if (!this.#mayDeliver || this.#isPageStale || deliveredCount >= pageMessagesMax) break;
@@ -206,10 +208,12 @@ export class Inbox {
         if (this.#open.blocks(sender)) skippedSenders.add(sender);
         if (skippedIds.has(message.id) || skippedSenders.has(sender)) continue;
         const retrySinceMs = attempts > 0 || dueMs > 0 ? runtime.monotonicMs() : undefined;
+        const delivery = new QueuedDelivery(message, source, isInOwnStore, this.#open);
         const delivered =
-          (retrySinceMs === undefined || this.#admitRetry(message, blocked)) &&
-          this.#deliver(new QueuedDelivery(message, source, isInOwnStore, this.#open));
+          (retrySinceMs === undefined || this.#admitRetry(message, blocked)) && this.#deliver(delivery);
         const mayContinue = delivered !== false && (await delivered);
+        heldOutcomesLength += delivery.heldOutcomeLength;
+        this.#isPageStale ||= heldOutcomesLength >= heldOutcomesMaxLength;
         if (!mayContinue) skippedSenders.add(sender);
         if (delivered === false) continue;
         // Don't count a failed retry as a delivery, so that the pass continues to the messages of other senders.
@@ -239,11 +243,13 @@ export class Inbox {
   async #overtake(source: string, senders: ReadonlySet<string>): Promise<void> {
     const owner = this.#owner;
     const isInOwnStore = await this.#context.isOwnStore(source);
-    const deliver = (message: QueuedMessage): Promise<boolean> | boolean => {
+    const deliver = async (message: QueuedMessage): Promise<boolean> => {
       if (owner.changes.handled.some(({ id }) => id === message.id)) return true;
       const isStashed = [...this.#stashed.keys()].some(({ key }) => key === message.id);
       if (isStashed || !this.#mayDeliver || !isDue(message, this.#context.runtime.wallMs())) return false;
-      return this.#deliver(new QueuedDelivery(message, source, isInOwnStore, this.#open));
+      const isDelivered = await this.#deliver(new QueuedDelivery(message, source, isInOwnStore, this.#open));
+      await this.#awaitQueuedWrites();
+      return isDelivered;
     };
     if (await this.#getOvertaking().deliver(source, senders, deliver)) this.#sourcesToRead.add(source);
   }

@@ -11,7 +11,7 @@ import type { SourceQueue } from './queue-source.ts';
 import type { EntityTypeOutbox } from './entity-type-outbox.ts';
 
 /** Resolves with false if the message has to wait. */
-type Deliver = (message: QueuedMessage) => Promise<boolean> | boolean;
+type Deliver = (message: QueuedMessage) => Promise<boolean>;
 
 /**
  * The replies, cancellations and starts in one queue, up to the sequence number `after`. Some may have been

@@ -24,6 +24,8 @@ export class QueuedDelivery extends Delivery {
   isAsk = false;
   startOptions: MessageContent['startOptions'];
   hasOnFailure = false;
+  /** The length of the reply or refusal, if the receiver holds that in its state until the message leaves its queue. */
+  heldOutcomeLength = 0;
   readonly #handlerReleased = new LazyResult<ActorError | undefined>();
   #write: LazyResult<WriteResult> | undefined;
   #isStored = false;

@@ -72,6 +72,7 @@ export class ReceivedMessages {
       consumeWithNextWrite: () => {
         requireUnconsumed();
         delivery.startWrite();
+        delivery.onWriteQueued();
         (this.#deliveriesToConsume ??= []).push(delivery);
       },
     };
