@@ -10,7 +10,7 @@ const main = fileURLToPath(new URL('../dist/main.js', import.meta.url));
 export const timeoutMs = 20 * 60_000;
 
 /** Features of the ledger simulation that are newer than its pinned seeds, and would change what those seeds do. */
-export const newerLedgerFeatures = 'outages,interceptors,job-queues,registers,blackouts,little-memory';
+export const newerLedgerFeatures = 'waves,outages,interceptors,job-queues,registers,blackouts,little-memory';
 
 interface CommandResult {
   readonly status: number | null;

@@ -24,6 +24,7 @@ export const features = [
   'unawaited',
   'refusals',
   'reads',
+  'waves',
   'deadlines',
   // Actions of callers and the operator.
   'messages',
@@ -77,6 +78,7 @@ const shares: Partial<Record<Feature, number>> = {
   feeds: 0.8,
   unawaited: 0.8,
   refusals: 0.8,
+  waves: 0.3,
   deadlines: 0.3,
   'job-queues': 0.5,
   outages: 0.5,

@@ -21,7 +21,8 @@ const linesMax = 10;
 const sharedNames = ['charge', 'pay', 'ship'];
 
 export function generateProgram(random: RandomStream, features: Features): Block {
-  const block = new Generator(random, features).block({ depth: 0, isConcurrent: false }, 4);
+  const generator = new Generator(random, features);
+  const block = [...generator.block({ depth: 0, isConcurrent: false }, 4), ...generator.wave()];
   const at = 1 + random.below(block.length);
   // A child outlives its round, which the model does not track, so no round may end after a child.
   const hasChild = statementsOf(block.slice(0, at)).some(({ kind }) => kind === 'child');
@@ -58,6 +59,13 @@ class Generator {
 
   block(scope: Scope, lengthMax: number): Block {
     return Array.from({ length: 1 + this.#random.below(lengthMax) }, () => this.#statement(scope));
+  }
+
+  /** Generates more parallel calls than the previous release has in flight, or nothing. */
+  wave(): Block {
+    if (!this.#features.has('waves') || !this.#features.has('calls') || this.#hasAwaits) return [];
+    const call = { ...this.step({ depth: 1, isConcurrent: true }), prefersCall: true, change: undefined };
+    return [{ kind: 'loop', turns: 8, form: 'parallel', body: [call] }];
   }
 
   step({ isConcurrent }: Scope): Step {

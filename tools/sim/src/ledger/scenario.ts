@@ -176,7 +176,7 @@ function runActions(
   // The small segments of the simulated Raft log have no space for large replies.
   const { store } = drawSettings(seed, features);
   const send = (name: MessageName) => (own: RandomStream, pick: number) => {
-    const isBurst = own.chance(0.2);
+    const isBurst = own.chance(features.has('waves') ? 0.7 : 0.2);
     const replyBytes = isBurst && name === 'price' && store === 'database' ? 40_000 : 0;
     return { kind: 'send', root, pick, name, count: isBurst ? 5 : 1, replyBytes } as const;
   };
