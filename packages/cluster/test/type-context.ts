@@ -17,6 +17,7 @@ export function typeContext<A = unknown>(protocol: Protocol, given: Partial<Type
     logger: silentLogger,
     gate: { isOpen: true, isPaused: false, onOpen: () => () => {} },
     ownership: { shardsOf: () => 1 } as never,
+    clusterVersion: { isActive: () => false },
     isInMaintenance: false,
     resend: () => {},
     refuse: () => {},

@@ -184,10 +184,10 @@ describe.each(['snapshots', 'events'] as const)('an entity that stores %s', (sto
   });
 });
 
-test('an entity with few deduplication keys needs no extra store reads or writes for them', async () => {
+test('an entity with few deduplication keys moves none, and looks up only the directory of replies', async () => {
   const { sendAll, seen } = await open();
   await sendAll('add', 0, 31);
-  expect(seen).toMatchObject({ lookups: 0, moves: 0 });
+  expect(seen).toMatchObject({ lookups: 1, moves: 0 });
 });
 
 test('keys before the newest 1,000 last for deduplicateForMs, and are then erased without activating the entity', async () => {

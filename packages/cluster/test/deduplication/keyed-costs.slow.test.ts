@@ -80,9 +80,9 @@ test('an activation reads a short history once, and releases its filters when it
   const release = vi.spyOn(KeyWindows.prototype, 'release');
   await inTurn(1, 10);
   await simulation.advance(6_000);
-  // Only the replies have windows, because the entity has moved no key out of its state.
-  expect(release).toHaveBeenCalledTimes(1);
-  expect((await inTurn(11, 20)).reads).toBe(1);
+  // Only the two layouts of replies have windows, because the entity has moved no key out of its state.
+  expect(release).toHaveBeenCalledTimes(2);
+  expect((await inTurn(11, 20)).reads).toBe(2);
 });
 
 test.each(['given', 'tells'] as const)(
@@ -94,7 +94,7 @@ test.each(['given', 'tells'] as const)(
     replies.push(...(await together(201, 400)));
     await simulation.advance(6_000);
     // A call looks for its reply as well as its key, and a tell's key also has windows of its own.
-    expect((await inTurn(401, 401)).reads).toBeLessThanOrEqual(keys === 'given' ? 5 : 6);
+    expect((await inTurn(401, 401)).reads).toBeLessThanOrEqual(keys === 'given' ? 6 : 7);
     range.mockRejectedValueOnce(new Error('the disk is busy'));
     await inTurn(390, 440);
     expect((await inTurn(441, 450)).reads).toBe(0);

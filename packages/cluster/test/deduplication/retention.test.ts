@@ -59,7 +59,7 @@ async function open(version: 8 | 9, { deduplicateForMs, totalMaxBytes }: Setup =
     items: async () => (await store.items.range(everything, { limit: 2_000, maxBytes: 1e9 })).items,
     /** Pushes all earlier keys out of the last 1,000. */
     displace: async (): Promise<void> => {
-      for (let round = 0; round < 11; round += 1)
+      for (let round = 0; round < 13; round += 1)
         await settle(Promise.all(Array.from({ length: 100 }, (_, at) => note(`${round} ${at}`))));
     },
     /** Moves the clock, and waits until the entities are passivated and the due cleanups have run. */
@@ -77,12 +77,12 @@ describe.each([8, 9] as const)('at cluster version %d', (version) => {
     expect(await repeat()).toEqual(first);
     await skip(6 * dayMs);
     expect(await repeat()).toEqual(['x', 'ACTOR_REPLY_EXPIRED', undefined]);
-    expect([await add('large', 7), await total()]).toEqual(['ACTOR_KEY_REUSED', 1_103]);
+    expect([await add('large', 7), await total()]).toEqual(['ACTOR_KEY_REUSED', 1_303]);
     expect((await items()).some(({ value }) => Buffer.from(value).includes('x'.repeat(500)))).toBe(false);
     await skip(4 * dayMs);
     expect((await items()).length).toBeLessThan(30);
-    expect([await note('10 99'), await total()]).toEqual([undefined, 1_103]);
-    expect([await repeat(), await total()]).toEqual([first, 1_106]);
+    expect([await note('12 99'), await total()]).toEqual([undefined, 1_303]);
+    expect([await repeat(), await total()]).toEqual([first, 1_306]);
   });
 
   test('deduplicateForMs holds for a large reply too', async () => {

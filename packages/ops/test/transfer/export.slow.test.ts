@@ -185,7 +185,7 @@ test('an active entity finds the replies that an import brings without its recor
     settle(reliable(counters.get('a')).ask.close(undefined, { key }));
   const source = await startWithCounters();
   // The file's reply belongs to a later window than the one that the active entity knows.
-  source.runtime.jump(86_400_000);
+  source.runtime.jump(4 * 86_400_000);
   await close(source, 'last');
   const { text } = await settle(exportText(source.cluster, { type: 'counter', id: 'a' }));
   const target = await start(createStore());
@@ -193,6 +193,38 @@ test('an active entity finds the replies that an import brings without its recor
   await settle(importText(target.cluster, text));
   expect(await close(target, 'last')).toBe('closed at 1');
   expect(await settle(target.counters.get('a').ask.add())).toBe(2);
+});
+
+test.each([8, 9])('the replies of cluster version 9 move to a cluster at version %d', async (version) => {
+  const open = async (isUpgraded: boolean) => {
+    const node = await start(createStore(), { hasRaft: true });
+    if (isUpgraded) await settle(node.cluster.upgrade());
+    const call = (id: string, name: 'add' | 'close', key: string) =>
+      settle<unknown>(reliable(node.counters.get(id)).ask[name](undefined, { key })).catch(
+        ({ code }) => code,
+      );
+    return { ...node, call };
+  };
+  const source = await open(true);
+  for (const id of ['kept', 'closed']) await source.call(id, 'add', 'first');
+  await source.call('closed', 'close', 'last');
+  const all = await settle(exportText(source.cluster));
+  const ones = [];
+  for (const id of ['kept', 'closed'])
+    ones.push(await settle(exportText(source.cluster, { type: 'counter', id })));
+  expect([all, ...ones].map(({ text }) => text.match(/"record":"reply"/g)?.length)).toEqual([3, 1, 2]);
+
+  const { cluster, call } = await open(version === 9);
+  await settle(importText(cluster, all.text, { type: 'counter', id: 'kept' }));
+  await settle(importText(cluster, ones[1]!.text));
+  expect(await call('closed', 'close', 'last')).toBe('closed at 1');
+  expect(await call('closed', 'add', 'first')).toBe('ACTOR_REPLY_EXPIRED');
+  for (let round = 0; round < 2; round += 1) {
+    expect([await call('kept', 'add', 'first'), await call('kept', 'add', 'second')]).toEqual([1, 2]);
+    await settle(importText(cluster, ones[0]!.text, { type: 'counter', id: 'kept', replace: true }));
+  }
+  const { text } = await settle(exportText(cluster));
+  expect(text.match(/"record":"reply"/g)).toHaveLength(3);
 });
 
 test('stored replies move with their entities, also deleted ones, and --replace removes newer replies', async () => {
@@ -226,7 +258,7 @@ test('stored replies move with their entities, also deleted ones, and --replace 
   }
   expect(await call(target, 'kept', 'add', 'first')).toBe(1);
 
-  target.runtime.jump(86_400_000);
+  target.runtime.jump(11 * 86_400_000);
   await simulation.advance(20_000);
   const { items } = await settle(
     store(undefined as never).items!.range(

@@ -25,6 +25,8 @@ const itemsPerRoundMax = 10_000;
 const itemsPerClearMax = 1_000;
 /** The pause after a round that has left items, which gives the store time for other work. */
 const roundPauseMs = 20;
+/** The rounds after which the other lists get their turn. A window of replies can have millions of items. */
+const roundsPerTurnMax = 50;
 
 export class CleanupRunner {
   readonly #options: CleanupRunnerOptions;
@@ -68,7 +70,9 @@ export class CleanupRunner {
   async #runPage(list: string, after: number | undefined): Promise<number | undefined> {
     const { queue } = this.#options.store;
     const requests = await queue.read(list, { ...requestPage, after });
-    const finished = await this.#clearAll([...requests]);
+    const pending = [...requests];
+    const finished = await this.#clearAll(pending);
+    if (pending.length > 0) this.#cursorsByList.set(list, after);
     if (finished.size === 0) return undefined;
     // Delete in list order. Two nodes may run the list during a handoff, and must lock its rows in the same order.
     await queue.update(
@@ -77,14 +81,14 @@ export class CleanupRunner {
         .filter((request) => finished.has(request))
         .map(({ sequence, id }) => ({ kind: 'delete', sequence, id })),
     );
-    return requests[requestPage.limit - 1]?.sequence;
+    return pending.length > 0 ? undefined : requests[requestPage.limit - 1]?.sequence;
   }
 
-  /** Resolves with the requests that are finished. One that fails stays in its list until a later scan. */
+  /** Resolves with the requests that are finished, and leaves those that need another turn in `pending`. One that fails waits for a later scan. */
   async #clearAll(pending: QueuedMessage[]): Promise<ReadonlySet<QueuedMessage>> {
     const { store, runtime, logger, signal } = this.#options;
     const finished = new Set<QueuedMessage>();
-    while (pending.length > 0) {
+    for (let rounds = 0; pending.length > 0 && rounds < roundsPerTurnMax; rounds += 1) {
       await yieldIfDue(runtime);
       const round = pending.splice(0, rangesPerRoundMax);
       const limit = Math.min(itemsPerClearMax, Math.floor(itemsPerRoundMax / round.length));

@@ -6,8 +6,8 @@
 // hash of the entity's key 8 | generation 8 | "r" | number of a batch of recent deduplication keys
 // ```
 //
-// Times and numbers have 12 hexadecimal digits. The reply to a reliable ask has the name of a deduplication key in
-// the generation zero.
+// Times and numbers have 12 hexadecimal digits. Before cluster version 9, a reply has the name of a deduplication key in
+// the generation zero. See reply-windows.ts for later ones.
 
 import { ActorError } from '@actor/core';
 import { keyItemName, toSortableHex } from '@actor/core/internal';

@@ -3,7 +3,7 @@
 // the keys in one record, for ten minutes.
 
 import type { EntityState } from '../persistence/entity-state.ts';
-import { hashDeduplicationKey } from '../persistence/key-hashes.ts';
+import { hashDeduplicationKey, shortenKeyHash } from '../persistence/key-hashes.ts';
 
 /** How long the deduplication keys of a deleted entity are retained, in milliseconds. */
 export const keyRetentionMs = 600_000;
@@ -39,7 +39,9 @@ export class DeletedKeys {
   }
 
   has(id: string, receipt: string, nowMs: number): boolean {
-    const atMs = this.isEmpty ? undefined : this.#deletedAtMsByHash.get(hashDeduplicationKey(id, receipt));
+    if (this.isEmpty) return false;
+    const hash = hashDeduplicationKey(id, receipt);
+    const atMs = this.#deletedAtMsByHash.get(hash) ?? this.#deletedAtMsByHash.get(shortenKeyHash(hash));
     return atMs !== undefined && nowMs - atMs < keyRetentionMs;
   }
 

@@ -16,7 +16,7 @@ import {
   StatementsFailedError,
 } from '@actor/core/internal';
 import type { StateItems, WriteChanges } from '@actor/core/plugin';
-import { hashedKey } from '../persistence/key-hashes.ts';
+import { hashedKey, isShortKey } from '../persistence/key-hashes.ts';
 import type { KeyArchivingWrite, KeyMove, MovedKeys } from '../persistence/key-move.ts';
 import { writeTokenPrefix } from '../persistence/stored-entry.ts';
 import type { KeyExpiries } from '../persistence/key-expiries.ts';
@@ -210,9 +210,9 @@ export class KeyArchive implements MovedKeys {
     const { runtime, policy } = this.#options;
     const [names, currentMs] = [this.#options.names(), policy.currentWindowMs()];
     const keys = moved
-      // The key of a reliable ask needs no item, because its stored reply already detects a duplicate. It still gets
+      // A key with a stored reply needs no item, and the state holds only such a key as a hash. The key of an ask gets
       // one if the store is wrapped, because the wrapper's `saveWithin` may have dropped the reply.
-      .filter(({ receipt }) => !isOfReliableAsk(receipt) || policy.isStoreWrapped)
+      .filter(({ receipt }) => !isShortKey(receipt) && (!isOfReliableAsk(receipt) || policy.isStoreWrapped))
       .map(({ receipt, hash }) => ({ hash, dueMs: expiries?.times.get(receipt) ?? currentMs }));
     for (const { hash, dueMs } of keys) this.#windows.add(dueMs, hash);
     const windows = keys.map(({ dueMs }) => dueMs);

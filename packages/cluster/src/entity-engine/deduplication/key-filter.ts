@@ -2,7 +2,7 @@
 // Without memory for another layer, it overfills the last one, which only makes false positives more frequent.
 // Most entities have only a few keys in a window, so the first seeds are held in a list, which is smaller than a layer.
 
-import { seedOf } from '../persistence/key-hashes.ts';
+import { shortKeyHashLength } from '../persistence/key-hashes.ts';
 
 /** The memory that the filters of one entity type may still take, besides their first layers. */
 export interface FilterBudget {
@@ -88,6 +88,13 @@ function hasAllBits(layer: Uint8Array, seed: number): boolean {
     if (((layer[bit >>> 3] ?? 0) & (1 << (bit & 7))) === 0) return false;
   }
   return true;
+}
+
+/** A hash and its shortened form have the same seed. */
+function seedOf(hash: string): number {
+  let seed = 0;
+  for (let at = 0; at < shortKeyHashLength; at += 1) seed = (Math.imul(seed, 131) + hash.charCodeAt(at)) | 0;
+  return seed;
 }
 
 /**

@@ -13,14 +13,14 @@ import { KeyFilter } from './key-filter.ts';
 
 /** The limit of `StateItems.get`. */
 const namesPerReadMax = 1_000;
-const firstPage = { limit: 32, maxBytes: 8_000 };
-const laterPage = { limit: 256, maxBytes: 64_000 };
+export const firstPage: ItemPageOptions = { limit: 32, maxBytes: 8_000 };
+export const laterPage: ItemPageOptions = { limit: 256, maxBytes: 64_000 };
 /** The scan reads one page for this many keys looked up, so that a short activation doesn't read a long history. */
-const keysPerPage = 8;
+export const keysPerPage = 8;
 const noFilters: readonly KeyFilter[] = [];
 
 /** Resolves with the values that exist for each group of names. */
-async function getGroups(
+export async function getGroups(
   items: StateItems,
   groups: readonly (readonly Uint8Array[])[],
 ): Promise<Uint8Array[][]> {

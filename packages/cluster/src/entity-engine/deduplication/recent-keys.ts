@@ -7,9 +7,10 @@
 
 import type { Runtime } from '@actor/core';
 import type { ItemChange, NewMessage, StateItems } from '@actor/core/plugin';
-import { keyHashLength, seedOf } from '../persistence/key-hashes.ts';
+import { keyHashLength, shortKeyHashLength } from '../persistence/key-hashes.ts';
 import { cleanupMessage } from '../collections/item-cleanup.ts';
 import type { ItemNames } from '../collections/item-names.ts';
+import { type FilterBudget, KeyFilter } from './key-filter.ts';
 
 /** The number of keys to retain. */
 const recentKeyCount = 1_000;
@@ -17,20 +18,13 @@ const recentKeyCount = 1_000;
 const batchesMaxBytes = 100_000;
 /** Smaller batches are merged once they have this many keys together, so each hash is rewritten at most once. */
 const mergedKeysMin = 64;
+/** The number of keys limits a filter to about 5 kB. */
+const unlimited: FilterBudget = { freeBytes: Infinity };
 
 interface Batch {
   readonly number: number;
   /** The hashes of the keys, concatenated, oldest first. */
   readonly hashes: string;
-  /** A number for each hash. Searching these is many times faster than searching the string. */
-  readonly seeds: readonly number[];
-}
-
-function toBatch(number: number, hashes: string): Batch {
-  const seeds: number[] = [];
-  for (let at = 0; at < hashes.length; at += keyHashLength) seeds.push(seedOf(hashes, at));
-  // The copy has no spare room.
-  return { number, hashes, seeds: seeds.slice() };
 }
 
 interface BatchOptions {
@@ -52,6 +46,9 @@ export class RecentKeys {
   /** The stored batches, oldest first. Undefined until they have been read. */
   #batches: readonly Batch[] | undefined;
   #loading: Promise<void> | undefined;
+  /** Spares most new keys the search of the batches. */
+  #filter: KeyFilter | undefined;
+  #addedToFilter = 0;
 
   /** @param hasBatches - false if the store is known to hold no batch */
   constructor(names: () => ItemNames, hasBatches: boolean) {
@@ -69,11 +66,23 @@ export class RecentKeys {
       await (this.#loading ??= this.#read(items).finally(() => (this.#loading = undefined)));
   }
 
+  /**
+   * Returns true if a batch has the hash or its shortened form. The substring search could match across two adjacent
+   * hashes, but that is as unlikely as a hash collision.
+   */
   has(hash: string): boolean {
-    const seed = seedOf(hash);
-    for (const { seeds, hashes } of this.#batches ?? [])
-      if (seeds.includes(seed) && hashes.includes(hash)) return true;
-    return false;
+    if (this.#batches === undefined || !this.#ensureFilter().mayHave(hash)) return false;
+    const start = hash.slice(0, shortKeyHashLength);
+    return this.#batches.findLast(({ hashes }) => hashes.includes(start)) !== undefined;
+  }
+
+  #ensureFilter(): KeyFilter {
+    // A filter can't drop the hashes of deleted batches, so it is replaced after a while.
+    if (this.#filter !== undefined && this.#addedToFilter < recentKeyCount) return this.#filter;
+    this.#filter = new KeyFilter(Infinity, unlimited);
+    this.#addedToFilter = 0;
+    for (const hash of this.newest(Infinity)) this.#filter.add(hash);
+    return this.#filter;
   }
 
   /** Returns the newest `count` hashes, oldest first. */
@@ -111,11 +120,11 @@ export class RecentKeys {
         ...removed.map((batch) => ({ name: names.nameOfKeyBatch(batch.number), value: undefined })),
         { name: range.from, value: Buffer.from(hashes) },
       ],
-      onStored: () =>
-        void (this.#batches = [
-          ...stored.filter((batch) => !removed.includes(batch)),
-          toBatch(number, hashes),
-        ]),
+      onStored: () => {
+        this.#batches = [...stored.filter((batch) => !removed.includes(batch)), { number, hashes }];
+        for (const hash of added) this.#filter?.add(hash);
+        this.#addedToFilter += added.length;
+      },
     };
   }
 
@@ -149,7 +158,10 @@ export class RecentKeys {
     const options = { limit: recentKeyCount, maxBytes: batchesMaxBytes, reverse: true };
     const page = await items.range(names.keyBatchesRange, options);
     this.#batches = page.items
-      .map(({ name, value }) => toBatch(names.numberOfKeyBatch(name), Buffer.from(value).toString()))
+      .map(({ name, value }) => ({
+        number: names.numberOfKeyBatch(name),
+        hashes: Buffer.from(value).toString(),
+      }))
       .reverse();
   }
 }

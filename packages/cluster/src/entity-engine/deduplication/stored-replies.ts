@@ -5,10 +5,10 @@
 // A reply is also the record of its key. A large reply expires earlier, and its key then has a second, small item.
 //
 // Nothing in the state refers to these items, because their keys must outlast a deletion, and a refusal must create no
-// entity. Their names therefore use a fixed generation instead of the entity's, and each activation searches the store
-// for their windows. It can't calculate them, because `deduplicateForMs` may have changed since they were written.
+// entity. From cluster version 9, they are named by their window: see reply-windows.ts. Before, they are named by their
+// entity, with a fixed generation, and each entity stores its own cleanups. A lookup reads both layouts.
 
-import { ActorError, type ActorErrorOptions, type Runtime } from '@actor/core';
+import { ActorError, type Runtime } from '@actor/core';
 import {
   type ReplyLookup,
   type ReplyRequest,
@@ -18,12 +18,22 @@ import {
 } from '@actor/core/internal';
 import { assert, type ItemChange, type StateItems, toTaggedJson } from '@actor/core/plugin';
 import type { StateFormat } from '../persistence/state-format.ts';
-import { ItemNames, replyGeneration } from '../collections/item-names.ts';
+import { hashEntityKey, ItemNames, replyGeneration } from '../collections/item-names.ts';
 import type { KeyArchivePolicy } from './key-archive-policy.ts';
 import { KeyLookups } from './key-lookups.ts';
 import { KeyWindows } from './key-windows.ts';
 import { parseEntityKey } from '../persistence/entity-key.ts';
 import { shortenKeyHash } from '../persistence/key-hashes.ts';
+import {
+  decodeReplyItem,
+  type EncodedItem,
+  encodeReplyItem,
+  erasedRequest,
+  isSameHash,
+  type ReplyItem,
+} from './reply-item.ts';
+import { ReplySearch } from './reply-search.ts';
+import { type ReplyWindows, toWindowMs } from './reply-windows.ts';
 import { WindowCleanups } from './window-cleanups.ts';
 import type { ChangeSize } from '../persistence/commit.ts';
 import type { KeyWrite } from './recent-keys.ts';
@@ -33,36 +43,25 @@ export interface StoredRepliesContext {
   readonly runtime: Runtime;
   readonly keyPolicy: KeyArchivePolicy;
   readonly payloads: StateFormat;
+  readonly replyWindows: ReplyWindows;
 }
 
 /** A reply that is ready to be written. */
-export interface EncodedReply {
+export interface EncodedReply extends EncodedItem {
   readonly receipt: string;
   /** The hash of the ask's key. */
   readonly hash: string;
-  readonly bytes: Uint8Array;
   /** The item that outlasts a large reply. */
   readonly keyOnly: Uint8Array | undefined;
   /** The lifetime of the ask's key, if that key expires. */
   readonly lifetimeMs?: number | undefined;
 }
 
-/** The value of an item. This is a stored format. */
-export interface ReplyItem {
-  /** The entity type, which an export needs. The item's name has only a hash of the entity's key. */
-  readonly type: string;
-  /** The hash of the request's payload, or {@link erasedRequest}. */
-  readonly request: string;
-  /** The hash of the request's `subject` header, or empty if it had none. If it is missing, the user is unknown. */
-  readonly user?: string;
-  /** Present if the item records only the key, because another item has the reply. */
-  readonly isKeyOnly?: true;
-  readonly value?: unknown;
-  readonly refusal?: ActorErrorOptions & { readonly message: string };
+/** The part of a write that stores replies. */
+export interface ReplyWrite extends KeyWrite {
+  /** Must be awaited before the write. */
+  readonly windowsListed: Promise<unknown> | undefined;
 }
-
-/** The `request` of a reply that a deletion has erased. It equals no hash, so every release rejects a repeat. */
-export const erasedRequest = '';
 
 const replyMaxBytes = 100_000;
 /** A reply up to this size stays as long as its key, because a second item would take more space. */
@@ -93,9 +92,12 @@ export class StoredReplies {
   readonly #entityKey: string;
   readonly #items: StateItems;
   readonly #names: ItemNames;
-  readonly #lookups = new KeyLookups<readonly Uint8Array[]>();
+  readonly #lookups = new KeyLookups<readonly EncodedItem[]>();
   /** The replies whose write has not finished, by deduplication key. */
-  #unwritten: Map<string, readonly Uint8Array[]> | undefined;
+  #unwritten: Map<string, readonly EncodedItem[]> | undefined;
+  /** The replies that are named by their window. */
+  readonly #search: ReplySearch;
+  /** The replies that are named by their entity. */
   readonly #windows: KeyWindows;
   /** The last ask for which `find` found no stored reply. Its handler runs next. */
   #newAsk: Readonly<Record<'receipt' | 'hash' | 'request' | 'user', string>> | undefined;
@@ -105,12 +107,15 @@ export class StoredReplies {
     this.#context = context;
     this.#entityKey = entityKey;
     this.#items = items;
-    this.#names = new ItemNames(entityKey, replyGeneration);
+    const hash = hashEntityKey(entityKey);
+    this.#names = new ItemNames({ hash }, replyGeneration);
+    this.#search = new ReplySearch(context, hash);
     this.#windows = new KeyWindows(context.keyPolicy);
   }
 
-  get newAskReceipt(): string | undefined {
-    return this.#newAsk?.receipt;
+  /** Returns the hash of a key if it is the last one for which `find` has found no reply. */
+  hashIfNew(receipt: string): string | undefined {
+    return this.#newAsk?.receipt === receipt ? this.#newAsk.hash : undefined;
   }
 
   /** @throws if the payload is not plain data, or the stored reply can't be decoded. */
@@ -124,7 +129,7 @@ export class StoredReplies {
     const found =
       this.#unwritten?.get(receipt) ??
       (receipt !== this.#newAsk?.receipt &&
-        this.#windows.mayHave(hash) &&
+        (this.#search.mayHave(hash) || this.#windows.mayHave(hash)) &&
         this.#lookups.take(
           receipt,
           () => upcoming(repliesPerLookupMax - 1),
@@ -136,12 +141,12 @@ export class StoredReplies {
     const user = subject === undefined ? '' : shortHash(JSON.stringify([subject]));
     if (found === false) return void (this.#newAsk = { receipt, hash, request, user });
     const record = found
-      .map((bytes) => this.#context.payloads.decodeEvent(bytes) as ReplyItem)
+      .map((item) => decodeReplyItem(this.#context.payloads, item))
       .reduce((best, later) => (later.isKeyOnly === true ? best : later));
     if (record.request === erasedRequest) return 'no-reply';
     // The key is not scoped to the user. Two clerks who repeat one refund would otherwise pay it twice.
-    if (user !== (record.user ?? user)) return 'other-user';
-    if (record.request !== request) return 'other-payload';
+    if (!isSameHash(user, record.user ?? user)) return 'other-user';
+    if (!isSameHash(request, record.request)) return 'other-payload';
     if (record.isKeyOnly === true) return 'no-reply';
     if (record.refusal === undefined) return { value: record.value };
     const { message, ...options } = record.refusal;
@@ -169,8 +174,9 @@ export class StoredReplies {
     const { type } = parseEntityKey(this.#entityKey);
     const record: ReplyItem =
       refusal === undefined ? { type, request, user, value } : { type, request, user, refusal };
-    const { payloads, keyPolicy } = this.#context;
-    const bytes = payloads.encodePayload(record);
+    const { payloads, keyPolicy, replyWindows } = this.#context;
+    const isCompact = replyWindows.isWritable;
+    const bytes = encodeReplyItem(payloads, record, isCompact);
     const storedBytes = payloads.sizeOf(bytes);
     const limitBytes = Math.min(replyMaxBytes, free.countedBytes);
     // Counting may encode the reply again, and the result is never larger than the stored size.
@@ -179,14 +185,14 @@ export class StoredReplies {
     const expiresEarlier =
       bytes.length > smallReplyMaxBytes && (lifetimeMs ?? keyPolicy.retentionMs) > keyPolicy.replyRetentionMs;
     const keyOnly = expiresEarlier
-      ? payloads.encodePayload({ type, request, user, isKeyOnly: true })
+      ? encodeReplyItem(payloads, { type, request, user, isKeyOnly: true }, isCompact)
       : undefined;
-    return { receipt, hash, bytes, keyOnly, lifetimeMs };
+    return { receipt, hash, bytes, isCompact, keyOnly, lifetimeMs };
   }
 
   /** Makes a reply visible to duplicates of its ask while its write is pending. */
-  accept({ receipt, bytes }: EncodedReply): void {
-    (this.#unwritten ??= new Map()).set(receipt, [bytes]);
+  accept(reply: EncodedReply): void {
+    (this.#unwritten ??= new Map()).set(reply.receipt, [reply]);
   }
 
   /** Drops an accepted reply from memory. If it was not stored, its ask is new again. */
@@ -196,25 +202,34 @@ export class StoredReplies {
   }
 
   /** Returns what a write must contain to store these replies, and the function to call when it has succeeded. */
-  planWrite(replies: readonly EncodedReply[]): KeyWrite {
-    const { runtime, keyPolicy } = this.#context;
-    const windows: number[] = [];
+  planWrite(replies: readonly EncodedReply[]): ReplyWrite {
+    const { runtime, keyPolicy, replyWindows } = this.#context;
     const items: ItemChange[] = [];
-    const add = (hash: string, value: Uint8Array, lifetimeMs: number | undefined): void => {
-      const dueMs = keyPolicy.currentWindowMs(lifetimeMs);
-      // The write that stored a window's first item also stored its cleanup.
-      if (!this.#windows.isStored(dueMs)) windows.push(dueMs);
-      this.#windows.add(dueMs, hash);
-      items.push({ name: this.#names.nameOfDeduplicationKey(dueMs, hash), value });
+    const ownWindows: number[] = [];
+    const listings: Promise<void>[] = [];
+    const nameByWindow = (dueMs: number, hash: string): Uint8Array => {
+      const listing = replyWindows.list(this.#items, dueMs, keyPolicy.clock);
+      if (listing !== undefined) listings.push(listing);
+      return this.#search.add(dueMs, hash);
     };
-    for (const { hash, bytes, keyOnly, lifetimeMs } of replies) {
-      add(hash, bytes, keyOnly === undefined ? lifetimeMs : keyPolicy.replyRetentionMs);
-      if (keyOnly !== undefined) add(shortenKeyHash(hash), keyOnly, lifetimeMs);
+    const nameByEntity = (dueMs: number, hash: string): Uint8Array => {
+      // The write that stored a window's first item also stored its cleanup.
+      if (!this.#windows.isStored(dueMs)) ownWindows.push(dueMs);
+      this.#windows.add(dueMs, hash);
+      return this.#names.nameOfDeduplicationKey(dueMs, hash);
+    };
+    for (const { hash, bytes, isCompact, keyOnly, lifetimeMs } of replies) {
+      const nameOf = isCompact ? nameByWindow : nameByEntity;
+      const keyDueMs = toWindowMs(keyPolicy.currentWindowMs(lifetimeMs));
+      const dueMs = keyOnly ? toWindowMs(keyPolicy.currentWindowMs(keyPolicy.replyRetentionMs)) : keyDueMs;
+      items.push({ name: nameOf(dueMs, hash), value: bytes });
+      if (keyOnly !== undefined) items.push({ name: nameOf(keyDueMs, shortenKeyHash(hash)), value: keyOnly });
     }
-    const cleanups = this.#cleanups.plan(windows, this.#names, runtime, keyPolicy.sharedWindows);
+    const cleanups = this.#cleanups.plan(ownWindows, this.#names, runtime, keyPolicy.sharedWindows);
     return {
       items,
       send: cleanups.send,
+      windowsListed: listings.length === 0 ? undefined : Promise.all(listings),
       onStored: () => {
         cleanups.onStored();
         const receipts = replies.map(({ receipt }) => receipt);
@@ -226,12 +241,22 @@ export class StoredReplies {
   }
 
   release(): void {
+    this.#search.release();
     this.#windows.release();
   }
 
-  async #read(receipts: readonly string[], entityId: string): Promise<(Uint8Array[] | false)[]> {
+  async #read(receipts: readonly string[], entityId: string): Promise<(EncodedItem[] | false)[]> {
     const hashes = receipts.map((receipt) => this.#context.keyPolicy.hasher.hash(entityId, receipt));
-    const found = await this.#windows.read(this.#items, this.#names, hashes);
-    return found.map((values) => values.length > 0 && values);
+    const [byEntity, byWindow] = await Promise.all([
+      this.#windows.read(this.#items, this.#names, hashes),
+      this.#search.read(this.#items, hashes),
+    ]);
+    return hashes.map((_, at) => {
+      const found = [
+        ...(byEntity[at] ?? []).map((bytes) => ({ bytes, isCompact: false })),
+        ...(byWindow[at] ?? []).map((bytes) => ({ bytes, isCompact: true })),
+      ];
+      return found.length > 0 && found;
+    });
   }
 }

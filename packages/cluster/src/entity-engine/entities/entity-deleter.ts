@@ -192,10 +192,10 @@ export class EntityDeleter {
 
   /** Returns undefined if the entity can have no stored replies. */
   #eraseReplies({ storage: { store, format, key: entityKey } }: DeletionWrites): ReplyErasure | undefined {
-    const { config, runtime } = this.#options;
+    const { config, runtime, typeStore } = this.#options;
     const items = store.itemsError === undefined ? store.queueStore?.items : undefined;
     if (items === undefined || config.hooks?.isWorkflow === true) return undefined;
-    return new ReplyErasure({ store, format, entityKey, items, runtime });
+    return new ReplyErasure({ store, format, entityKey, items, windows: typeStore.replyWindows, runtime });
   }
 
   /** Erases the replies for which the write of this tombstone had no room. */

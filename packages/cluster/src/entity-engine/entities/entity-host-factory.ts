@@ -126,7 +126,9 @@ export class EntityHostFactory {
       localPayloads: new LocalPayloads({ ...context, loopback }),
       meter: config.balanceBy === 'count' ? undefined : load && ((shard) => load.meter(type, shard)),
       shedder: new LoadShedder(context, this.#runOverloads),
-      outbox: typeStore && outbox.registerEntityType(context, typeStore.store, typeStore.payloadFormat),
+      outbox:
+        typeStore &&
+        outbox.registerEntityType(context, typeStore.store, typeStore.payloadFormat, typeStore.replyWindows),
       isCongested: () => router.bufferQuota.isCongested(type),
       requests: createSystemRequestHandlers({
         ...context,

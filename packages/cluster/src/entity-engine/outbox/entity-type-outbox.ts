@@ -13,6 +13,7 @@ import type { MessageCodec } from './message-codec.ts';
 import type { MessageVersions } from './message-versions.ts';
 import type { QueueSearch } from './queue-search.ts';
 import { parseSource, type SourceQueue } from './queue-source.ts';
+import type { ReplyWindows } from '../deduplication/reply-windows.ts';
 import type { RetentionClock } from '../deduplication/retention-clock.ts';
 import type { TypeContext } from '../context/type-context.ts';
 
@@ -40,6 +41,7 @@ interface EntityTypeOutboxOptions extends TypeContext {
   /** The name of the store's queue. */
   readonly source: string;
   readonly payloads: StateFormat;
+  readonly replyWindows: ReplyWindows;
   readonly clock: RetentionClock;
 }
 
@@ -56,6 +58,7 @@ export class EntityTypeOutbox {
   /** The format of collection items. */
   readonly payloads: StateFormat;
   readonly keyPolicy: KeyArchivePolicy;
+  readonly replyWindows: ReplyWindows;
   /**
    * The errors of messages that have failed permanently, by message id. An error is held here if the entity
    * stopped before it could store the failure. The entity's next activation on this node then stores it,
@@ -83,6 +86,7 @@ export class EntityTypeOutbox {
     this.codec = node.codec;
     this.versions = node.versions;
     this.payloads = options.payloads;
+    this.replyWindows = options.replyWindows;
     this.keyPolicy = new KeyArchivePolicy(options);
   }
 

@@ -4,7 +4,7 @@
 // The write that deletes the entity erases the first page. If there are more, its tombstone has a note that says so.
 
 import type { Runtime } from '@actor/core';
-import type { ItemChange, ItemRange, StateItems, WriteChanges } from '@actor/core/plugin';
+import type { Item, ItemChange, ItemRange, StateItems, WriteChanges } from '@actor/core/plugin';
 import { retryStoreCall } from '../../primitives/store-calls.ts';
 import { cleanupMessage } from '../collections/item-cleanup.ts';
 import { ItemNames, replyGeneration } from '../collections/item-names.ts';
@@ -13,7 +13,8 @@ import type { AddedChanges } from '../persistence/commit.ts';
 import { parseEntityKey } from '../persistence/entity-key.ts';
 import { shortenKeyHash } from '../persistence/key-hashes.ts';
 import type { StateStorage } from '../persistence/state-holder.ts';
-import { erasedRequest, type ReplyItem } from '../deduplication/stored-replies.ts';
+import { encodeReplyItem, erasedRequest } from '../deduplication/reply-item.ts';
+import { isCompactName, parseReplyName, type ReplyWindows } from '../deduplication/reply-windows.ts';
 
 /**
  * The note is stored among the tombstone's deduplication keys. The prefix is followed by the name of the reply to the
@@ -22,7 +23,7 @@ import { erasedRequest, type ReplyItem } from '../deduplication/stored-replies.t
 const notePrefix = '$replies ';
 export const isErasureNote = (receipt: string): boolean => receipt.startsWith(notePrefix);
 
-const keyOf = (name: Uint8Array): string => shortenKeyHash(ItemNames.parseDeduplicationKey(name).hash);
+const keyOf = (name: Uint8Array): string => shortenKeyHash(parseReplyName(name).hash);
 
 const repliesPerWriteMax = 400;
 /** The cleanup of a window that is due this soon may run before the write, so the write requests it again. */
@@ -31,6 +32,7 @@ const writeDelayMaxMs = 600_000;
 export interface ReplyErasureOptions extends Pick<StateStorage, 'store' | 'format'> {
   readonly entityKey: string;
   readonly items: StateItems;
+  readonly windows: ReplyWindows;
   readonly runtime: Runtime;
 }
 
@@ -38,18 +40,15 @@ export class ReplyErasure {
   /** False once the last page has been read. */
   hasMore = true;
   readonly #options: ReplyErasureOptions;
-  readonly #names: ItemNames;
-  #range: ItemRange;
+  /** The ranges that have not been read. Undefined before the first page. */
+  #ranges: ItemRange[] | undefined;
 
   constructor(options: ReplyErasureOptions) {
     this.#options = options;
-    this.#names = new ItemNames(options.entityKey, replyGeneration);
-    this.#range = this.#names.allItemsRange;
   }
 
-  /** Returns the note for a deletion that writes these items, which include the reply to the deleting call. */
-  static noteFor(items: readonly ItemChange[]): string {
-    const own = items.find(({ name }) => ItemNames.generationOf(name) === replyGeneration);
+  /** Returns the note for a deletion that writes these items, which are those of the reply to the deleting call. */
+  static noteFor([own]: readonly ItemChange[]): string {
     return notePrefix + Buffer.from(own?.name ?? []).toString('hex');
   }
 
@@ -63,26 +62,48 @@ export class ReplyErasure {
 
   /** Returns the changes that erase the next page of replies, or undefined if it has only markers. */
   async nextPage(note: string = notePrefix): Promise<AddedChanges | undefined> {
-    const { store, format, entityKey, items: stored, runtime } = this.#options;
-    const marker: ReplyItem = { type: parseEntityKey(entityKey).type, request: erasedRequest };
-    const value = format.encodePayload(marker);
-    const bytesPerReply = format.sizeOf(value) + changeOverheadBytes + replyOverheadBytes;
+    const { store, format, entityKey, runtime } = this.#options;
+    const erased = { type: parseEntityKey(entityKey).type, request: erasedRequest };
+    const [marker, compactMarker] = [
+      encodeReplyItem(format, erased, false),
+      encodeReplyItem(format, erased, true),
+    ];
+    const markerOf = (name: Uint8Array): Uint8Array => (isCompactName(name) ? compactMarker : marker);
+    const bytesPerReply = format.sizeOf(marker) + changeOverheadBytes + replyOverheadBytes;
     const fitting = Math.floor(store.valueMaxBytes / 2 / bytesPerReply);
-    const limit = Math.max(1, Math.min(repliesPerWriteMax, fitting));
-    const page = await retryStoreCall(runtime, () =>
-      stored.range(this.#range, { limit, maxBytes: changesMaxBytes }),
-    );
-    this.hasMore = page.hasMore;
-    const last = page.items.at(-1);
-    if (last !== undefined)
-      this.#range = { ...this.#range, from: Buffer.concat([last.name, Uint8Array.of(0)]) };
-    const spared = keyOf(Buffer.from(note.slice(notePrefix.length), 'hex'));
-    const items = page.items
-      .filter((item) => keyOf(item.name) !== spared && Buffer.compare(item.value, value) !== 0)
-      .map(({ name }) => ({ name, value }));
-    const send = [...new Set(items.map(({ name }) => ItemNames.parseDeduplicationKey(name).dueMs))]
+    const spared = note === notePrefix ? undefined : keyOf(Buffer.from(note.slice(notePrefix.length), 'hex'));
+    const items = (await this.#read(Math.max(1, Math.min(repliesPerWriteMax, fitting))))
+      .filter(({ name, value }) => keyOf(name) !== spared && Buffer.compare(value, markerOf(name)) !== 0)
+      .map(({ name }) => ({ name, value: markerOf(name) }));
+    const names = new ItemNames(entityKey, replyGeneration);
+    // The next cleanup of the type removes a late compact marker.
+    const windows = items.flatMap(({ name }) => (isCompactName(name) ? [] : parseReplyName(name).dueMs));
+    const send = [...new Set(windows)]
       .filter((dueMs) => dueMs < runtime.wallMs() + writeDelayMaxMs)
-      .map((dueMs) => cleanupMessage(this.#names.keyWindowRange(dueMs), runtime, dueMs));
+      .map((dueMs) => cleanupMessage(names.keyWindowRange(dueMs), runtime, dueMs));
     return items.length === 0 ? undefined : { send, items, onStored() {} };
+  }
+
+  /** Reads the next replies. It continues with the next range only if it has reached the end of one. */
+  async #read(count: number): Promise<readonly Item[]> {
+    const { entityKey, items, windows, runtime } = this.#options;
+    const ranges = (this.#ranges ??= await retryStoreCall(runtime, () =>
+      windows.findRanges(items, entityKey),
+    ));
+    const found: Item[] = [];
+    while (ranges[0] !== undefined && found.length < count) {
+      const [range] = ranges;
+      const options = { limit: count - found.length, maxBytes: changesMaxBytes };
+      const page = await retryStoreCall(runtime, () => items.range(range, options));
+      found.push(...page.items);
+      const last = page.hasMore ? page.items.at(-1) : undefined;
+      if (last !== undefined) {
+        ranges[0] = { ...range, from: Buffer.concat([last.name, Uint8Array.of(0)]) };
+        break;
+      }
+      ranges.shift();
+    }
+    this.hasMore = ranges.length > 0;
+    return found;
   }
 }

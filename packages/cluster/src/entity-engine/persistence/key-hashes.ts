@@ -12,22 +12,22 @@ export const shortKeyHashLength = 12;
 export const shortenKeyHash = (hash: string): string =>
   hash.slice(0, shortKeyHashLength).padEnd(keyHashLength, 'A');
 
-/** Returns a small integer for the hash that starts at `start`. It is the same for the hash's shortened form. */
-export function seedOf(hashes: string, start = 0): number {
-  let seed = 0;
-  for (let at = start; at < start + shortKeyHashLength; at += 1)
-    seed = (Math.imul(seed, 131) + hashes.charCodeAt(at)) | 0;
-  return seed;
-}
-
 /** No deduplication key starts with this, because no application message has a name that starts with "$". */
 const hashedKeyPrefix = '$hash ';
 
 /** Returns a string that stands for a key of which only the hash is known, for use in a tombstone. */
 export const hashedKey = (hash: string): string => hashedKeyPrefix + hash;
 
-/** Returns a short hash of an entity id and a deduplication key. The key may be a result of {@link hashedKey}. */
+const shortKeyPrefix = '$#';
+
+/** Returns what a state holds of a key that has a compact reply. It needs cluster version 9. */
+export const shortKey = (hash: string): string => shortKeyPrefix + hash.slice(0, shortKeyHashLength);
+
+export const isShortKey = (receipt: string): boolean => receipt.startsWith(shortKeyPrefix);
+
+/** Returns a short hash of an entity id and a deduplication key. The key may be a result of {@link hashedKey} or {@link shortKey}. */
 export function hashDeduplicationKey(id: string, receipt: string): string {
+  if (isShortKey(receipt)) return shortenKeyHash(receipt.slice(shortKeyPrefix.length));
   if (receipt.startsWith(hashedKeyPrefix)) return receipt.slice(hashedKeyPrefix.length);
   return shortHash(`${id}\n${receipt}`);
 }

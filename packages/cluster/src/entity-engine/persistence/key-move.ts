@@ -5,6 +5,7 @@
 import { isOfReliableAsk, isOfReminder, type KeptState, type StateKeeper } from '@actor/core/internal';
 import type { WriteChanges } from '@actor/core/plugin';
 import type { KeyExpiries } from './key-expiries.ts';
+import { isShortKey } from './key-hashes.ts';
 
 /** The number of keys in a state at which a write moves the older ones. */
 const keyCountArchiveThreshold = 32;
@@ -15,6 +16,8 @@ const keysKeptInStateCount = 16;
  * read that item. With fewer keys, a move would cost more than rewriting them does.
  */
 const askKeyCountArchiveThreshold = 3;
+/** The same for keys that the state holds as hashes, which are shorter. */
+const hashCountArchiveThreshold = 16;
 
 /** A write of the entity that may also move older deduplication keys out of its state. */
 export interface KeyArchivingWrite {
@@ -75,11 +78,16 @@ export function countKeysToKeep({
   if (state.releaseReceipts === undefined) return undefined;
   let count = 0;
   let askCount = 0;
+  let hashCount = 0;
   for (const receipt of state.receipts) {
+    const isHash = isShortKey(receipt);
+    const movesAll = isHash
+      ? (hashCount += 1) >= hashCountArchiveThreshold
+      : isOfReliableAsk(receipt) && (askCount += 1) >= askKeyCountArchiveThreshold;
     // The application's transaction may be undone, so the actor doesn't have the key of such a write yet.
-    if (isSnapshot && isOfReliableAsk(receipt) && (askCount += 1) >= askKeyCountArchiveThreshold)
-      return isInTransaction === true ? 1 : 0;
-    if (!isOfReminder(receipt) && (count += 1) >= keyCountArchiveThreshold) return keysKeptInStateCount;
+    if (isSnapshot && movesAll) return isInTransaction === true ? 1 : 0;
+    if ((isHash || !isOfReminder(receipt)) && (count += 1) >= keyCountArchiveThreshold)
+      return keysKeptInStateCount;
   }
   return undefined;
 }

@@ -8,6 +8,7 @@ import {
   isOfPlainAsk,
   isOfQueuedMessage,
   isOfReliableAsk,
+  isOfReminder,
   noIndexError,
   type PendingWrite,
   type ReplyLookup,
@@ -16,6 +17,7 @@ import {
   type WakeOptions,
 } from '@actor/core/internal';
 import type { EncodedReply } from '../deduplication/stored-replies.ts';
+import { hashDeduplicationKey, shortKey } from '../persistence/key-hashes.ts';
 import { stateTooLargeError } from '../persistence/state-sizes.ts';
 import { GroupWrite, mustAppendEvents, type WriteTarget } from './group-write.ts';
 import { storedOverheadBytes, WriteContent } from './write-content.ts';
@@ -107,10 +109,13 @@ export class EntityTransactions implements TransactionStore {
     if (rejection !== undefined) throw rejection;
     const content = this.#running ?? new WriteContent();
     if (staged !== undefined) content.addStaged(staged);
-    // A key that expires with its reply needs no second copy, unless a wrapper's `saveWithin` may drop the reply.
-    const isKeyInReply =
-      reply?.lifetimeMs !== undefined && (within === undefined || !this.#target.store.isWrapped);
-    if (receipt !== undefined && !isKeyInReply) this.#addReceipt(content, receipt, transaction, hasState);
+    // A wrapper's `saveWithin` may drop the reply.
+    const sure = within === undefined || !this.#target.store.isWrapped ? reply : undefined;
+    // A key that expires with its reply needs no second copy. Any other is also among the entity's newest keys, as a
+    // hash unless the previous release may have to find it.
+    const isKeyInReply = sure?.lifetimeMs !== undefined;
+    const key = sure?.isCompact === true ? shortKey(sure.hash) : receipt;
+    if (key !== undefined && !isKeyInReply) this.#addReceipt(content, key, transaction, hasState);
     if (reply !== undefined) content.addReply(reply);
     const storesState = hasState && !deletes;
     const stateBytes = storesState ? this.#checkState(transaction, content) : Infinity;
@@ -119,7 +124,7 @@ export class EntityTransactions implements TransactionStore {
       (storesState ? stateBytes : 0) + this.#overheadBytesWith(content) > this.#target.store.valueMaxBytes;
 
     changes?.detachStaged();
-    if (isKeyInReply && within === undefined) this.#target.state.keyExpiries?.forget(reply.receipt);
+    if (isKeyInReply && within === undefined) this.#target.state.keyExpiries?.forget(sure.receipt);
     if (reply !== undefined) this.#target.entity.stager().replies.accept(reply);
     const write = this.#writeFor(content, open, isExclusive, transaction);
     this.#running = undefined;
@@ -145,8 +150,15 @@ export class EntityTransactions implements TransactionStore {
     this.#target.entity.stager().markHandover(removeAtMs);
   }
 
-  hasUnwrittenKey(receipt: string): boolean {
-    return this.#unwritten.some(({ content }) => content.keys.includes(receipt));
+  hasKey(receipt: string): boolean {
+    const isUnwritten = (key: string): boolean =>
+      this.#unwritten.some(({ content }) => content.keys.includes(key));
+    if (isOfPlainAsk(receipt) || isOfReminder(receipt)) return isUnwritten(receipt);
+    const { entity, owner } = this.#target;
+    const key = shortKey(
+      entity.changes?.hashIfNew(receipt) ?? hashDeduplicationKey(entity.entityId, receipt),
+    );
+    return owner.hasDeduplicationKey(key) || isUnwritten(key) || isUnwritten(receipt);
   }
 
   findReply(
@@ -169,7 +181,8 @@ export class EntityTransactions implements TransactionStore {
   }
 
   #encodeReply({ receipt, reply, refusal }: FinishedTransaction): EncodedReply | undefined {
-    if (receipt === undefined || this.#target.entity.changes?.isNewAsk(receipt) !== true) return undefined;
+    if (receipt === undefined || this.#target.entity.changes?.hashIfNew(receipt) === undefined)
+      return undefined;
     const { replies, freeItemSize } = this.#target.entity.stager();
     const lifetimeMs = this.#target.state.keyExpiries?.lifetimeMsOf(receipt);
     const value = isOfReliableAsk(receipt) ? reply : undefined;

@@ -11,7 +11,7 @@ import type { StoredState } from '@actor/core/plugin';
 import { blankTombstone, writeTokenPrefix } from '../../entity-engine/persistence/stored-entry.ts';
 import type { RemindersByName } from '../../entity-engine/reminders/reminder.ts';
 import type { EntityEncoder, StateParts } from './entity-encoder.ts';
-import type { KeyWriter } from './key-writer.ts';
+import type { KeyWriter } from '../../entity-engine/persistence/key-writer.ts';
 import type { EntityRecord, EventRecord } from './records.ts';
 import type { StoredType } from './stored-type.ts';
 

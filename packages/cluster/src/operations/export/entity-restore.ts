@@ -9,7 +9,7 @@ import { findLostItems } from '../../entity-engine/collections/lost-items.ts';
 import type { HandledMessage } from '../../entity-engine/persistence/outbox-marker.ts';
 import { blankTombstone, writeTokenPrefix } from '../../entity-engine/persistence/stored-entry.ts';
 import type { EntityEncoder } from './entity-encoder.ts';
-import type { KeyWriter } from './key-writer.ts';
+import type { KeyWriter } from '../../entity-engine/persistence/key-writer.ts';
 import type { EntityRecord } from './records.ts';
 import type { ImportRequest } from './requests.ts';
 import { decodeState, outboxMetadataOf, partsOf, type StoredType } from './stored-type.ts';

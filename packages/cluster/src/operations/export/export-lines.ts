@@ -33,7 +33,7 @@ async function* readTypes(source: ExportSource): LineChunks {
   for (const type of onePerStore(listed)) {
     yield* warnOfUnnamedTombstones(type, warnings);
     const neighbors = listed.filter(({ typeStore }) => typeStore.store === type.typeStore.store);
-    yield* readRepliesOfTypes(type, new Set(neighbors.map(({ name }) => name)), warnings);
+    yield* readRepliesOfTypes(type, neighbors, warnings);
   }
   yield* readMessages(
     source,

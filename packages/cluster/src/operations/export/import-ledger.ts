@@ -9,7 +9,7 @@ import { isActorError } from '@actor/core';
 import { newMessageId } from '@actor/core/internal';
 import type { ItemChange, NewMessage } from '@actor/core/plugin';
 import { changesMaxBytes } from '../../entity-engine/outbox/staged-changes.ts';
-import { KeyWriter } from './key-writer.ts';
+import { KeyWriter } from '../../entity-engine/persistence/key-writer.ts';
 import type { StoredType } from './stored-type.ts';
 
 export interface Progress {

@@ -3,7 +3,8 @@
 
 import type { Item, ItemPage, ItemRange } from '@actor/core/plugin';
 import { ItemNames, replyGeneration } from '../../entity-engine/collections/item-names.ts';
-import type { ReplyItem } from '../../entity-engine/deduplication/stored-replies.ts';
+import { decodeReplyItem } from '../../entity-engine/deduplication/reply-item.ts';
+import { isCompactName, parseReplyName } from '../../entity-engine/deduplication/reply-windows.ts';
 import type { LineChunks } from './entity-reader.ts';
 import { formatLine } from './line-codec.ts';
 import type { StoredType } from './stored-type.ts';
@@ -11,25 +12,30 @@ import type { StoredType } from './stored-type.ts';
 const itemPage = { limit: 256, maxBytes: 250_000 };
 const allItems: ItemRange = { from: Uint8Array.of(0), to: new Uint8Array(17).fill(0xff) };
 
-export const readRepliesOfEntity = (type: StoredType, id: string, warnings: string[]): LineChunks =>
-  readReplies(
-    type,
-    new ItemNames(`${type.name}/${id}`, replyGeneration).allItemsRange,
-    new Set([type.name]),
-    warnings,
-  );
+export async function* readRepliesOfEntity(type: StoredType, id: string, warnings: string[]): LineChunks {
+  const { store, replyWindows } = type.typeStore;
+  const items = store.queueStore?.items;
+  if (items === undefined) return;
+  const ranges = await replyWindows.findRanges(items, `${type.name}/${id}`);
+  for (const range of ranges)
+    yield* readReplies(type, range, { types: [type], isReply: () => true }, warnings);
+}
 
-/** @param types - the names of the exported types that use the store of `holder` */
-export const readRepliesOfTypes = (
+/** @param types - the exported types that use the store of `holder` */
+export async function* readRepliesOfTypes(
   holder: StoredType,
-  types: ReadonlySet<string>,
+  types: readonly StoredType[],
   warnings: string[],
-): LineChunks => readReplies(holder, allItems, types, warnings);
+): LineChunks {
+  yield* readReplies(holder, allItems, { types, isReply: isNamedByEntity }, warnings);
+  for (const type of types)
+    yield* readReplies(type, type.typeStore.replyWindows.range, { types, isReply: () => true }, warnings);
+}
 
 async function* readReplies(
   holder: StoredType,
   range: ItemRange,
-  types: ReadonlySet<string>,
+  { types, isReply }: { readonly types: readonly StoredType[]; readonly isReply: (item: Item) => boolean },
   warnings: string[],
 ): LineChunks {
   const items = holder.typeStore.store.queueStore?.items;
@@ -53,20 +59,22 @@ async function* readReplies(
     );
 }
 
-const isReply = ({ name }: Item): boolean => ItemNames.generationOf(name) === replyGeneration;
+const isNamedByEntity = ({ name }: Item): boolean => ItemNames.generationOf(name) === replyGeneration;
 
 /** Returns no line for a reply that has expired or belongs to another type, and undefined if it can't be decoded. */
 function formatReply(
-  { typeStore, codec, runtime }: StoredType,
+  { name: ownType, typeStore, codec, runtime }: StoredType,
   { name, value }: Item,
-  types: ReadonlySet<string>,
+  types: readonly StoredType[],
 ): readonly string[] | undefined {
-  const { entity, dueMs, hash } = ItemNames.parseDeduplicationKey(name);
+  const { entity, dueMs, hash } = parseReplyName(name);
   if (dueMs <= runtime.wallMs()) return [];
   try {
-    const { type, ...reply } = typeStore.payloadFormat.decodeEvent(value) as ReplyItem;
+    const isCompact = isCompactName(name);
+    const item = decodeReplyItem(typeStore.payloadFormat, { bytes: value, isCompact });
+    const { type = isCompact ? ownType : undefined, ...reply } = item;
     if (typeof type !== 'string') return undefined;
-    return types.has(type)
+    return types.some((one) => one.name === type)
       ? [
           formatLine({
             record: 'reply',

@@ -2,7 +2,7 @@
 // list once. Every change can be repeated.
 
 import { shardOf } from '@actor/core/internal';
-import { KeyWriter } from './key-writer.ts';
+import { KeyWriter } from '../../entity-engine/persistence/key-writer.ts';
 import type { DeletedKeysRecord } from './records.ts';
 import type { StoredType } from './stored-type.ts';
 

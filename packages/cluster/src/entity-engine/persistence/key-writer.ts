@@ -1,10 +1,14 @@
-// Writes to one key of a store on behalf of an import.
+// Writes to one key of a store that no running entity holds, as an import does.
 
 import { isActorError, type Runtime } from '@actor/core';
 import type { AppendOptions, Fence, SaveWriteOptions, StateTimes, StoredState } from '@actor/core/plugin';
-import type { StoreAdapter } from '../../entity-engine/persistence/store-adapter.ts';
+import type { StoreAdapter } from './store-adapter.ts';
 import { retryStoreCall } from '../../primitives/store-calls.ts';
-import type { StoredType } from './stored-type.ts';
+
+export interface WritableType {
+  readonly typeStore: { readonly store: StoreAdapter };
+  readonly runtime: Runtime;
+}
 
 export class KeyWriter {
   /** What the key held when it was loaded. */
@@ -22,7 +26,7 @@ export class KeyWriter {
    * store accepts, so that the next owner needn't raise its own.
    */
   static async open(
-    type: StoredType,
+    type: WritableType,
     key: string,
     options: { readonly epoch?: number | undefined; readonly discardsDamaged?: boolean } = {},
   ): Promise<KeyWriter> {
@@ -40,7 +44,7 @@ export class KeyWriter {
     });
   }
 
-  private constructor(type: StoredType, key: string, epoch: number, stored: StoredState) {
+  private constructor(type: WritableType, key: string, epoch: number, stored: StoredState) {
     this.stored = stored;
     this.#store = type.typeStore.store;
     this.#runtime = type.runtime;
