@@ -15,6 +15,7 @@ export type SharedPrefix = { copy: number; length: number };
 export type PrefixReference = SharedPrefix & { hash: string; text?: string | undefined };
 export type PrefixMessages = { prefix: AskSpec<number, string> };
 
+type Prefixes = Pick<FindableEntities<Protocol<PrefixMessages>>, 'get'>;
 type Copies = { readonly feeds: Feeds<string>; readonly Feed: DurableFeed<string> };
 
 const hashOf = (text: string): string => createHash('sha256').update(text).digest('base64url').slice(0, 22);
@@ -49,9 +50,21 @@ export async function copyPrefix(
   return id;
 }
 
+/** Returns the function that adds the prefix's text to the input of a run. */
+export const prefixLoader =
+  (chats: Prefixes, feeds: Feeds<string>) =>
+  async (
+    input: { chatId: string; prefix?: PrefixReference | undefined },
+    signal: AbortSignal,
+  ): Promise<unknown> => {
+    const { chatId, prefix } = input;
+    const text = prefix && (await readPrefix(chats, feeds, { chatId, prefix }, signal));
+    return text === undefined ? input : { ...input, prefix: { ...prefix, text } };
+  };
+
 /** Resolves with the text that a run refers to, or with undefined if it is gone. Rejects if that is unknown. */
-export async function readPrefix(
-  chats: Pick<FindableEntities<Protocol<PrefixMessages>>, 'get'>,
+async function readPrefix(
+  chats: Prefixes,
   feeds: Feeds<string>,
   { chatId, prefix }: { chatId: string; prefix: PrefixReference },
   signal: AbortSignal,

@@ -51,7 +51,7 @@ describe.each(ways)('a deletion by %s', (_way, remove) => {
 
 test('the deletion of a passivated entity succeeds although a call times out behind it', async () => {
   const beforeDelete = ({ id }: EntityDeletion): Promise<void> =>
-    expect(box.boxes.get(id).ask.act(0, { timeoutMs: 1_000 })).rejects.toThrow();
+    expect(box.boxes.get(id).ask.act(0, { timeoutMs: 1_000 })).rejects.toThrow(ActorError);
   const box: Opened = await open({ options: { hooks: { beforeDelete }, passivateAfterMs: 10_000 } });
   await box.act((ctx) => (ctx.state.n = 5));
   await box.simulation.advance(60_000);

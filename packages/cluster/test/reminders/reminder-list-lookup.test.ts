@@ -74,7 +74,7 @@ async function countRequestsOfStart(hasAnyKey: (() => Promise<boolean>) | undefi
   }
   const store: StateStoreFactory = (context) => {
     const inner = replicatedState()(context);
-    const [load, { tally }] = [inner.load.bind(inner), inner.index];
+    const [load, tally] = [inner.load.bind(inner), inner.index.tally.bind(inner.index)];
     const index: StateStore['index'] = {
       ...inner.index,
       hasAnyKey: hasAnyKey && (() => count(hasAnyKey)),

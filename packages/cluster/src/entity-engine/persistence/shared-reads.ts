@@ -42,6 +42,7 @@ function copyOf(value: unknown): unknown {
   // `structuredClone` would copy the whole buffer behind each view.
   if (value instanceof Uint8Array) return Uint8Array.prototype.slice.call(value);
   if (Array.isArray(value)) return value.map(copyOf);
+  // oxlint-disable-next-line no-restricted-globals -- a date is a value here, and no clock is read
   if (value instanceof Date) return structuredClone(value);
   return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, copyOf(field)]));
 }
