@@ -44,7 +44,7 @@ async function measureSql(rig: Rig, size: number, query: (table: string) => stri
 
 export const floors = {
   /** A keyed call to a loaded entity, among concurrent ones. */
-  K: (rig) => measureEach(rig, 1_000, callers, (at) => addWithKey(rig, loadedId(at))),
+  K: (rig) => measureEach(rig, 320, callers, (at) => addWithKey(rig, loadedId(at))),
   /** The same call, one at a time. */
   K1: (rig) => measureEach(rig, 100, 1, (at) => addWithKey(rig, loadedId(at))),
   stringify(rig, size) {
