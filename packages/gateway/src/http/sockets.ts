@@ -112,9 +112,6 @@ function onClose(this: WebSocket, code: number): void {
   owner.notifyClosed(code === 1_005 ? closeCodes.normal : code);
 }
 
-/** Ignores a socket error. `ws` closes the socket itself, with the appropriate close code. */
-function onError(): void {}
-
 export class Sockets {
   readonly #context: GatewayContext;
   readonly #server: WebSocketServer;
