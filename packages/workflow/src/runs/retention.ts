@@ -8,6 +8,7 @@ import type { History } from '../history/history.ts';
 import { retryGraceMs } from '../history/starts.ts';
 import { computeDeleteTimeMs, computeWakeTimeMs, hasEarlyMessages } from '../replay/waits.ts';
 
+const dayMs = 86_400_000;
 const recheckMinMs = 5_000;
 const recheckMaxMs = 3_600_000;
 
@@ -17,6 +18,12 @@ export interface RetainedRun {
   readonly id: string;
   readonly host: { readonly keepMs: number; readonly keepIdMs: number };
 }
+
+/** By default, an id outlasts its run. The option `keepMs` applies to both. */
+export const resolveRetention = (keepMs: number | undefined): RetainedRun['host'] => ({
+  keepMs: keepMs ?? dayMs,
+  keepIdMs: keepMs ?? 7 * dayMs,
+});
 
 /**
  * Returns the time until which the id of an ended run or batch is remembered, or 0 if it goes with the run. No caller
