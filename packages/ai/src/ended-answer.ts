@@ -19,6 +19,7 @@ export interface Written {
   readonly isPageCall: Map<string, boolean>;
 }
 
+const closedFeedKeepMs = 86_400_000;
 const notExecuted = { state: 'output-error', errorText: 'The tool was not executed.' };
 
 /** Closes the feed and reads it. Its expiry stays long, because the write that stores the answer can still fail. */
@@ -30,7 +31,9 @@ export async function readWritten(
   const { signal } = ctx;
   const written: Written = { chunks: [], lateResults: [], isPageCall: new Map() };
   // Closing is safe to repeat. Each attempt has its own key, because the feed may have expired and started again since the last.
-  await reliable(feeds.get(id)).tell.end(undefined, { key: `close ${ctx.now()}`, signal, timeoutMs: 5_000 });
+  // It renews the expiry, which is overdue after an outage. The read would otherwise wait for a feed that has just expired.
+  const options = { key: `close ${ctx.now()}`, signal, timeoutMs: 5_000 };
+  await reliable(feeds.get(id)).tell.end({ keepMs: closedFeedKeepMs }, options);
   for await (const { chunks, item } of readAnswer(feeds.read(id, { signal }))) {
     for (const chunk of chunks) if (!isPreliminary(chunk)) pushMerged(written.chunks, chunk);
     if ('toolCallId' in item) written.lateResults.push(item);
