@@ -101,7 +101,7 @@ test('a tombstone has no index row, and the next run with its id has one again',
 
 test('the ids of enqueue and startAll ascend with time', async () => {
   const { world, runs, upgrade } = await start();
-  for (const prepare of [() => {}, upgrade]) {
+  for (const prepare of [async () => {}, upgrade]) {
     await prepare();
     const [jobs, batches]: [string[], string[]] = [[], []];
     for (const _ of ids(8)) {

@@ -50,8 +50,8 @@ test('runs with neither are not in these indexes, and any number of them leaves 
 
 test('a query that the indexes do not cover is rejected', async () => {
   const { find } = await setUp();
-  for (const startedBy of [undefined, null, { from: 'a' }])
-    await expect(find({ startedBy })).rejects.toThrow('where.startedBy must be an exact value');
+  for (const startedBy of [undefined, null])
+    await expect(find({ startedBy })).rejects.toThrow('where.startedBy must be a range, or a value');
   await expect(find({ startedBy: {} })).rejects.toThrow('where.startedBy is a range without a bound');
   await expect(find({ step: 'pay' })).rejects.toThrow('Runs have no index for this query');
 });

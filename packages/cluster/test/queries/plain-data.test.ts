@@ -13,7 +13,7 @@ function save(index: IndexDefinition) {
   const write = () => {
     const written = row.rowForSnapshot(value, row.fieldsOf({ origin: 'memory' }));
     row.recordWrittenRow(written);
-    return written === 'same' ? written : written.fields['origin'];
+    return typeof written === 'string' ? written : written.fields['origin'];
   };
   return { rows: [write(), write()], isDecoded: replay.mock.calls.length > 0 };
 }

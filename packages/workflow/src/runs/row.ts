@@ -10,6 +10,7 @@
 /* oxlint-disable no-restricted-globals -- dates are values here, and no clock is read */
 
 import type { CompactStorage, IndexOptions } from '@actor/cluster';
+import { compactHistory } from '../history/compact-history.ts';
 import { hasEnded } from '../history/history.ts';
 import { isTombstoneRow, rememberedIdStepMarker, rememberedStartOf } from '../history/starts.ts';
 import { poolPrefix } from '../history/step-options.ts';
@@ -61,7 +62,8 @@ export const runIndex: IndexOptions<StoredHistory, RunFields> = {
   covering: false,
 };
 
-export const compactRow: Pick<CompactStorage, 'optionalFields' | 'isUnlisted'> = {
+export const compactRuns: CompactStorage = {
+  ...compactHistory,
   optionalFields: ['step', 'error', 'due', 'limit', 'turn', 'startedBy', 'label'],
   // An export of the previous release omits unlisted states. That release has no use for a remembered id.
   isUnlisted: (fields, isCompact) =>

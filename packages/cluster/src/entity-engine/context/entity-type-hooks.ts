@@ -2,7 +2,7 @@
 
 import type { ActorError, Collection, Logger, Message, Protocol } from '@actor/core';
 import type { ObservedRun, QueueEstimate } from '@actor/core/internal';
-import type { AnyFields } from '../indexes/query.ts';
+import type { CompactStorage } from '../indexes/compact-storage.ts';
 import type { HookStage, WorkScan } from './pending-work.ts';
 
 /** The entity option `hooks`. @experimental */
@@ -75,25 +75,6 @@ export interface EntityTypeHooks {
   readonly replayRun?:
     | ((state: unknown, id: string) => Promise<{ readonly step: string; readonly why: string } | undefined>)
     | undefined;
-}
-
-/** Converts between a value and its stored form. `decode` must return a value that has no such form as it is. @experimental */
-export interface ContentCodec {
-  encode(value: unknown): unknown;
-  decode(stored: unknown): unknown;
-}
-
-/** The value of {@link EntityTypeHooks.compact}. @experimental */
-export interface CompactStorage {
-  readonly state: ContentCodec;
-  readonly event: ContentCodec;
-  /** The indexed fields that a row omits while they are null. A list that begins with one is sparse. */
-  readonly optionalFields: readonly string[];
-  /**
-   * Returns true if a state with these indexed fields needs no row. Queries may then omit it, but an export has it.
-   * @param isCompact - False before version 9.
-   */
-  readonly isUnlisted: (fields: AnyFields, isCompact: boolean) => boolean;
 }
 
 /** The argument of {@link EntityTypeHooks.beforeRestore}. @experimental */

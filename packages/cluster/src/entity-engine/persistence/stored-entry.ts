@@ -68,3 +68,9 @@ export const withoutMarkers = ([content, ...entries]: StoredEntry): StoredEntry 
 
 export const isStoredEntry = (value: unknown): value is StoredEntry =>
   Array.isArray(value) && value.slice(1).every((receipt) => typeof receipt === 'string');
+
+/** Converts between a value and its stored form. `decode` must return a value that has no such form as it is. @experimental */
+export interface ContentCodec {
+  encode(value: unknown): unknown;
+  decode(stored: unknown): unknown;
+}
