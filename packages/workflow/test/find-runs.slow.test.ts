@@ -30,6 +30,7 @@ test('runs are found by their user and label, until they are replaced or deleted
   await world.settle(runs.get('2').start('', { subject: 'ann', label: 'old', afterMs: day }));
   await world.settle(runs.get('3').run('', { subject: 'anna' }));
   expect(await find({ startedBy: 'ann' })).toEqual(['1', '2', 'child']);
+  expect(await find({ startedBy: { from: 'anna' } })).toEqual(['3']);
   expect(await world.settle(runs.get('1').result())).toBe('ann');
   expect(await find({ startedBy: 'ann', state: 'sleeping' })).toEqual(['2']);
   expect(await find({ label: 'acme' })).toEqual(['1', 'child']);

@@ -52,6 +52,7 @@ const start = record({
   payloadHash: optional,
   firstAttemptMs: optionalTime,
   windowStartMs: optionalTime,
+  hasAllReplies: flag,
 });
 
 const call = record({
@@ -98,7 +99,13 @@ const tombstone = record({
   token: [any],
   atMs: [time],
 });
-const starts = record({ current: [record(startCall)], tombstones: [undefined, list(tombstone)] });
+const current = record({
+  ...startCall,
+  endedAs: [undefined, 'done', 'cancelled'],
+  user: optional,
+  parent: optional,
+});
+const starts = record({ current: [current], tombstones: [undefined, list(tombstone)] });
 
 const message = record({ value: [any], sentBy: optional, name: [any], key: [any], atMs: [time] });
 
