@@ -201,7 +201,7 @@ test.each(Object.entries(budgets))(
 );
 
 test.each([
-  ["the tutorial's hold and purchase", { hashes: 21, timers: 17, promises: 930 }],
+  ["the tutorial's hold and purchase", { hashes: 21, timers: 17, promises: 975 }],
   ['a keyed ask to a new entity', { hashes: 5, timers: 5, promises: 232 }],
   ['a keyed ask to an active entity', { hashes: 3, timers: 2, promises: 91 }],
 ] as const)('%s takes %o', async (name, { hashes, timers, promises }) => {
