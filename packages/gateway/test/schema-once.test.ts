@@ -1,5 +1,15 @@
 import { reliable } from '@actor/client';
-import { actor, type ActorRef, ask, protocol, type Protocol, withHeaders } from '@actor/core';
+import {
+  actor,
+  type ActorRef,
+  ask,
+  durable,
+  memoryStateStore,
+  protocol,
+  type Protocol,
+  tell,
+  withHeaders,
+} from '@actor/core';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import type { Access } from '../src/index.ts';
@@ -195,3 +205,27 @@ describe('entities, with the gateway on node b', () => {
     ]);
   });
 });
+
+test.each(['a', 'b'])(
+  "a repeated tell is compared by the client's input, through gateway %s",
+  async (gateway) => {
+    let ids = 0;
+    const schema = z.object({ text: z.string(), id: z.number().default(() => (ids += 1)) });
+    const Board = protocol('board', { post: tell(schema) });
+    const posts: string[] = [];
+    const board = durable(Board, { state: () => ({}), on: { post: (_, { text }) => void posts.push(text) } });
+    const spawn = (world: World): ActorRef => {
+      world.node('b').entities(Board);
+      const boards = world.node('a').entities(board, { store: memoryStateStore(), stateLoss: 'accepted' });
+      return boards.get('x') as ActorRef;
+    };
+    const { world, client } = await exposing(Board, spawn, gateway);
+    await world.pass(5_000);
+    const post = (text: string) =>
+      world.settle(reliable(client.ref<typeof Board>('board')).tell.post({ text }, { key: 'k' }));
+    await post('hi');
+    await post('hi');
+    await expect(post('bye')).rejects.toMatchObject({ code: 'ACTOR_KEY_REUSED' });
+    expect(posts).toEqual(['hi']);
+  },
+);

@@ -204,7 +204,8 @@ test('keys before the newest 1,000 last for deduplicateForMs, and are then erase
   seen.lookups = 0;
   await sendAll('add', 0, 1);
   await sendAll('add', 1_199, 1_200);
-  expect([await total(), seen.lookups]).toEqual([1_201, 0]);
+  // The one lookup reads the directory of replies.
+  expect([await total(), seen.lookups]).toEqual([1_201, 1]);
 });
 
 test('if the store fails to look up a deduplication key, the message is retried and handled only once', async () => {

@@ -9,6 +9,7 @@ import {
   type StateStore,
   tell,
 } from '@actor/core';
+import { generatedKeyOption } from '@actor/core/internal';
 import { type FileSystem } from '@actor/core/plugin';
 import { fileStorage, raft } from '@actor/raft';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
@@ -67,6 +68,12 @@ const order = durable(Order, {
       ctx.record('ink');
     },
   },
+});
+
+/** Only the shard's list remembers the generated key of a deleted entity. A chosen key has a stored reply too. */
+const generated = (key: string) => ({
+  key,
+  [generatedKeyOption]: { timeoutMs: 60_000, firstSentMs: undefined },
 });
 
 type Orders = EntitiesOf<typeof Order>;
@@ -137,18 +144,18 @@ describe('a deleted entity', () => {
 
   test('a retried reliable message does not recreate a deleted entity for ten minutes', async () => {
     const sender = reliable(orders.get('7')).tell;
-    await settle(sender.put('ink', { key: 'k' }));
-    await settle(sender.close(undefined, { key: 'c' }));
+    await settle(sender.put('ink', generated('k')));
+    await settle(sender.close(undefined, generated('c')));
     for (const _ of [1, 2]) {
-      await settle(sender.put('ink', { key: 'k' }));
-      await settle(sender.close(undefined, { key: 'c' }));
+      await settle(sender.put('ink', generated('k')));
+      await settle(sender.close(undefined, generated('c')));
     }
     expect(activations).toEqual(['7']);
     expect(await add('7')).toBe(1);
-    await settle(sender.put('ink', { key: 'k' }));
+    await settle(sender.put('ink', generated('k')));
     expect(await add('7')).toBe(2);
     await advance(600_000);
-    await settle(sender.put('ink', { key: 'k' }));
+    await settle(sender.put('ink', generated('k')));
     expect(await add('7')).toBe(4);
   });
 
@@ -157,12 +164,12 @@ describe('a deleted entity', () => {
     const { runtime } = world.seat('a');
     const yearMs = 31_536_000_000;
     runtime.jump(yearMs);
-    await settle(sender.close(undefined, { key: 'c' }));
+    await settle(sender.close(undefined, generated('c')));
     runtime.jump(-yearMs);
-    await settle(sender.close(undefined, { key: 'd' }));
+    await settle(sender.close(undefined, generated('d')));
     await advance(1_300_000);
     activations = [];
-    for (const key of ['c', 'd']) await settle(sender.close(undefined, { key }));
+    for (const key of ['c', 'd']) await settle(sender.close(undefined, generated(key)));
     expect(activations).toEqual(['7', '7']);
   });
 
@@ -174,7 +181,7 @@ describe('a deleted entity', () => {
     // The deduplication keys take up space until they expire.
     for (let round = 0; round < 3; round += 1) {
       for (let number = 0; number < 30; number += 1)
-        await settle(reliable(orders.get(`${number}`)).tell.close(undefined, { key: `${round}` }));
+        await settle(reliable(orders.get(`${number}`)).tell.close(undefined, generated(`${round}`)));
       await advance(1_300_000);
     }
     expect(await add('large', 'x'.repeat(4_000))).toBe(1);

@@ -65,28 +65,29 @@ async function start(names: readonly string[]) {
   return { simulation, store, script, nodes, first, isEmpty };
 }
 
-test.each(['expired replies', 'items of deleted entities'])(
-  'three nodes divide the cleanup of %s',
-  async (what) => {
-    const { simulation, nodes, first, isEmpty } = await start(['a', 'b', 'c']);
-    const refs = Array.from({ length: 150 }, (_, id) => first.carts.get(`${id}`));
-    if (what === 'expired replies') {
-      await simulation.settle(
-        Promise.all(refs.map((ref) => reliable(ref).ask.close(undefined, { key: 'one' }))),
-      );
-      expect(await isEmpty()).toBe(false);
-      await simulation.advance(90_000);
-    } else {
-      await simulation.settle(Promise.all(refs.map((ref) => ref.ask.fill())));
-      await simulation.settle(Promise.all(refs.map((ref) => ref.ask.close())));
-    }
-    await simulation.advance(5_000);
-    expect(await isEmpty()).toBe(true);
-    const counts = nodes.map(({ rounds }) => [...rounds.values()].flat().length);
-    expect(counts.reduce((sum, count) => sum + count)).toBe(150);
-    expect(Math.min(...counts)).toBeGreaterThan(15);
-  },
-);
+test('three nodes divide the cleanup of the items of deleted entities', async () => {
+  const { simulation, nodes, first, isEmpty } = await start(['a', 'b', 'c']);
+  const refs = Array.from({ length: 150 }, (_, id) => first.carts.get(`${id}`));
+  await simulation.settle(Promise.all(refs.map((ref) => ref.ask.fill())));
+  await simulation.settle(Promise.all(refs.map((ref) => ref.ask.close())));
+  await simulation.advance(5_000);
+  expect(await isEmpty()).toBe(true);
+  const counts = nodes.map(({ rounds }) => [...rounds.values()].flat().length);
+  expect(counts.reduce((sum, count) => sum + count)).toBe(150);
+  expect(Math.min(...counts)).toBeGreaterThan(15);
+});
+
+test('one call removes the replies that three nodes have stored in a window', async () => {
+  const { simulation, store, nodes, first } = await start(['a', 'b', 'c']);
+  await simulation.advance(31_000 - (simulation.runtime('clock').wallMs() % 30_000));
+  const refs = Array.from({ length: 150 }, (_, id) => reliable(first.carts.get(`${id}`)));
+  await simulation.settle(Promise.all(refs.map((ref) => ref.ask.close(undefined, { key: 'one' }))));
+  await simulation.advance(100_000);
+  const all = { from: Uint8Array.of(0), to: new Uint8Array(17).fill(0xff) };
+  // The directory of the windows remains.
+  expect((await store.items.range(all, { limit: 10, maxBytes: 1_000 })).items).toHaveLength(1);
+  expect(nodes.flatMap(({ rounds }) => [...rounds.values()].flat())).toHaveLength(1);
+});
 
 test.each(['$cleanup', '$cleanup/1'])(
   'the list %s of an earlier release is run in pages of 500, with at most 100 ranges and 10,000 items at once',
