@@ -200,31 +200,27 @@ test.each([8, 9])('the replies of cluster version 9 move to a cluster at version
     const node = await start(createStore(), { hasRaft: true });
     if (isUpgraded) await settle(node.cluster.upgrade());
     const call = (id: string, name: 'add' | 'close', key: string) =>
-      settle<unknown>(reliable(node.counters.get(id)).ask[name](undefined, { key })).catch(
-        ({ code }) => code,
-      );
+      settle<unknown>(reliable(node.counters.get(id)).ask[name](undefined, { key }));
     return { ...node, call };
   };
   const source = await open(true);
   for (const id of ['kept', 'closed']) await source.call(id, 'add', 'first');
   await source.call('closed', 'close', 'last');
   const all = await settle(exportText(source.cluster));
-  const ones = [];
-  for (const id of ['kept', 'closed'])
-    ones.push(await settle(exportText(source.cluster, { type: 'counter', id })));
+  const exportOne = (id: string) => settle(exportText(source.cluster, { type: 'counter', id }));
+  const ones = [await exportOne('kept'), await exportOne('closed')];
   expect([all, ...ones].map(({ text }) => text.match(/"record":"reply"/g)?.length)).toEqual([3, 1, 2]);
 
   const { cluster, call } = await open(version === 9);
   await settle(importText(cluster, all.text, { type: 'counter', id: 'kept' }));
   await settle(importText(cluster, ones[1]!.text));
   expect(await call('closed', 'close', 'last')).toBe('closed at 1');
-  expect(await call('closed', 'add', 'first')).toBe('ACTOR_REPLY_EXPIRED');
+  await expect(call('closed', 'add', 'first')).rejects.toMatchObject({ code: 'ACTOR_REPLY_EXPIRED' });
   for (let round = 0; round < 2; round += 1) {
     expect([await call('kept', 'add', 'first'), await call('kept', 'add', 'second')]).toEqual([1, 2]);
     await settle(importText(cluster, ones[0]!.text, { type: 'counter', id: 'kept', replace: true }));
   }
-  const { text } = await settle(exportText(cluster));
-  expect(text.match(/"record":"reply"/g)).toHaveLength(3);
+  expect((await settle(exportText(cluster))).text.match(/"record":"reply"/g)).toHaveLength(3);
 });
 
 test('stored replies move with their entities, also deleted ones, and --replace removes newer replies', async () => {
