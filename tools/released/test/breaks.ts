@@ -48,6 +48,9 @@ const breaksByRelease: Readonly<Record<string, Readonly<Record<string, Break>>>>
         'examples/production/test/api.int.test.ts': 'raft.storage is missing',
       },
     },
+    'Give a key to the calls of a step': {
+      compile: { 'examples/chat/src/server/answer.ts': 'Expected 2 arguments' },
+    },
     'List the errors that a test expects': {
       run: {
         'examples/documents/test/blobs.slow.test.ts > after a crash at any write, the entity has the whole old or new value, and soon no other part':
