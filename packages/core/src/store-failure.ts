@@ -85,3 +85,8 @@ function classifyErrorIgnoringCauses(error: object): StoreFailure | undefined {
   const { store } = error.details;
   return store === 'full' || store === 'unavailable' ? store : undefined;
 }
+
+/** Returns true if a store has no room at all, as opposed to rejecting one value that is too large. */
+export function isStoreFull(error: unknown): boolean {
+  return storeFailureOf(error) === 'full' && storeDetails(error).isValueTooLarge !== true;
+}

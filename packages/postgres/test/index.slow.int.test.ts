@@ -95,7 +95,7 @@ describe.skipIf(!hasPostgres)('state conformance', () => {
   };
   // Nodes learn of an upgrade at different times, so a write can find either form of a row.
   let asked = 0;
-  const alternate = () => (asked += 1) % 7 < 4;
+  const alternate = (): boolean => (asked += 1) % 7 < 4;
   describe.each([
     ['index, in version 8', stateIndexSuite, () => false],
     ['index', stateIndexSuite, () => true],

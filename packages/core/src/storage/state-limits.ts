@@ -15,12 +15,22 @@ export interface StateStoreOptions {
   /**
    * The maximum size of all states together, in bytes. Each state also counts its key, its row, its reminders
    * and 64 bytes of overhead. Queued messages and items count too, with 256 and 64 bytes of overhead each.
+   * Deletions and cancellations may exceed the limit by a sixteenth.
    * @defaultValue 268_435_456
    */
   readonly totalMaxBytes?: number | undefined;
 }
 
 export type StateLimits = Complete<StateStoreOptions>;
+
+/** Returns the limits for a write, which are higher if it may use the store's reserve. @experimental */
+export const limitsOfWrite = (limits: StateLimits, usesReserve = false): StateLimits =>
+  usesReserve
+    ? {
+        ...limits,
+        totalMaxBytes: Math.min(Math.ceil(limits.totalMaxBytes * (17 / 16)), Number.MAX_SAFE_INTEGER),
+      }
+    : limits;
 
 /** The option table for the limits. Stores with more options build on its rows. */
 export const stateStoreOptions: OptionTable<StateStoreOptions> = new OptionTable(

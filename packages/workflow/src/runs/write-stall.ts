@@ -4,7 +4,7 @@
 // lasting, the run is stalled, and such requests fail at once.
 
 import { ActorError, isActorError, type Logger, type Runtime, storeFailureOf } from '@actor/core';
-import { storeDetails, type WriteRepeater } from '@actor/core/internal';
+import { isStoreFull, storeDetails, type WriteRepeater } from '@actor/core/internal';
 import { messageOf } from '@actor/core/plugin';
 
 /** How long requests wait for a write that is being repeated. That covers a restart of the store. */
@@ -67,7 +67,8 @@ export class WriteStall implements WriteRepeater {
     // Other runs must not wait for this write.
     run.withdrawWaitingSteps();
     const nowMs = this.#runtime.monotonicMs();
-    if (this.#failingSinceMs === undefined)
+    // The store itself logs that it is full.
+    if (this.#failingSinceMs === undefined && !isStoreFull(error))
       run.log.warn({ err: error }, 'failed to store a run; the write is repeated so that no step runs twice');
     const failingMs = nowMs - (this.#failingSinceMs ??= nowMs);
     if (failingMs >= requestWaitMaxMs || run.isStopRequested || storeFailureOf(error) === 'full')

@@ -1,7 +1,8 @@
 // Monitors the calls to one state store for health and capacity reports. It tracks values that approach their
 // size limit, and recent failures.
 
-import { type CapacityUsage, isActorError, type Runtime, storeFailureOf } from '@actor/core';
+import { isStoreFull } from '@actor/core/internal';
+import { type Logger, type CapacityUsage, isActorError, type Runtime, storeFailureOf } from '@actor/core';
 import { eventHeadBytes, kindOfKey, type StateTimes, type StoredState } from '@actor/core/plugin';
 import { remindersMaxFraction } from './contributors.ts';
 import { KeyFailures } from './key-failures.ts';
@@ -23,13 +24,15 @@ const failureRetentionMs = 60_000;
 export class StoreMonitor {
   readonly keyFailures: KeyFailures;
   readonly #runtime: Runtime;
+  readonly #logger: Logger;
   readonly #valueSizes: LargeValueTracker;
   readonly #reminderSizes: LargeValueTracker;
   #storeFullFailure: RecentFailure | undefined;
   #writeOutage: RecentFailure | undefined;
   #loadOutage: RecentFailure | undefined;
 
-  constructor(runtime: Runtime, valueMaxBytes: number) {
+  constructor(runtime: Runtime, logger: Logger, valueMaxBytes: number) {
+    this.#logger = logger;
     this.keyFailures = new KeyFailures(runtime);
     this.#runtime = runtime;
     this.#valueSizes = new LargeValueTracker(runtime, 'store.valueMaxBytes', valueMaxBytes);
@@ -100,8 +103,11 @@ export class StoreMonitor {
     if (failure === undefined) return;
     // One value that is too large does not mean that the store is full.
     if (isActorError(error) && error.details['limitBytes'] === this.#valueSizes.maxBytes) return;
-    if (failure === 'full') this.#storeFullFailure = this.#createFailure(key, failure, 'write');
-    else this.#writeOutage = this.#createFailure(key, failure, 'write');
+    if (failure === 'unavailable')
+      return void (this.#writeOutage = this.#createFailure(key, failure, 'write'));
+    if (isStoreFull(error) && this.#runtime.monotonicMs() >= (this.#storeFullFailure?.untilMs ?? -Infinity))
+      this.#logger.warn({ err: error }, 'the store is full; the work that it rejects waits and is retried');
+    this.#storeFullFailure = this.#createFailure(key, failure, 'write');
   }
 
   #createFailure(key: string, condition: string, call: 'load' | 'write'): RecentFailure {

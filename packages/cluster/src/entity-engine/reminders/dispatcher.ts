@@ -1,7 +1,7 @@
 // Sends due reminders to their entities with limited concurrency, and stores the outcome of each.
 
 import { ActorError, isActorError } from '@actor/core';
-import { workObservers } from '@actor/core/internal';
+import { isStoreFull, workObservers } from '@actor/core/internal';
 import { backoffMs, pause, storageError } from '@actor/core/plugin';
 import type { Alarm } from './alarm.ts';
 import type { Calendar } from './calendar.ts';
@@ -147,9 +147,10 @@ export class Dispatcher {
       if (alarm.failedDeliveries >= warnAfterFailedDeliveries)
         await this.#listAsFailed(alarm, reminder, failure);
       stores.index.handleFailedDelivery(alarm);
-      const pauseMs = hasMetOutage(failure)
-        ? backoffMs(outageBackoff, alarm.failedDeliveries)
-        : deliveryRetryMs;
+      const pauseMs =
+        hasMetOutage(failure) || isStoreFull(failure)
+          ? backoffMs(outageBackoff, alarm.failedDeliveries)
+          : deliveryRetryMs;
       await pause(runtime, pauseMs, this.#stopping.signal);
     }
   }
@@ -279,7 +280,8 @@ export class Dispatcher {
     const { id: entity, name: reminder } = alarm;
     alarm.lastError = error;
     alarm.failedDeliveries += 1;
-    const level = alarm.failedDeliveries === warnAfterFailedDeliveries ? 'warn' : 'debug';
+    const isNews = alarm.failedDeliveries === warnAfterFailedDeliveries && !isStoreFull(error);
+    const level = isNews ? 'warn' : 'debug';
     const message = 'failed to deliver a reminder to its entity; retrying';
     this.#options.logger[level]({ err: error, entity, reminder }, message);
   }

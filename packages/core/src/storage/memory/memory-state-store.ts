@@ -11,6 +11,7 @@ import type { StateQueue } from '../state-queue.ts';
 import { encodeRow } from '../state-row.ts';
 import { encodeTimes } from '../state-times.ts';
 import type {
+  AppendOptions,
   Fence,
   LoadOptions,
   StateSnapshot,
@@ -18,7 +19,12 @@ import type {
   StateStoreContext,
   StoredState,
 } from '../state-store.ts';
-import { type StateLimits, type StateStoreOptions, stateStoreOptions } from '../state-limits.ts';
+import {
+  limitsOfWrite,
+  type StateLimits,
+  type StateStoreOptions,
+  stateStoreOptions,
+} from '../state-limits.ts';
 import { type OwnedState, StateTable, type TableView } from './state-table.ts';
 import { demandEpoch, type StateRefusal, stateRefused, stateTaken, type StateWrite } from '../state-write.ts';
 import { snapshotReleased } from '../storage-error.ts';
@@ -176,19 +182,13 @@ export class MemoryStateStore implements StateStore {
     return this.#write(key, { kind: 'delete' }, fence, options);
   }
 
-  async #write(
-    key: string,
-    write: StateWrite,
-    fence: Fence,
-    options?: RowOptions & ChangeOptions,
-  ): Promise<void> {
+  async #write(key: string, write: StateWrite, fence: Fence, options?: AppendOptions): Promise<void> {
+    const limits = limitsOfWrite(this.#limits, options?.usesReserve);
     const size = write.kind === 'delete' ? 0 : (write.size ?? write.bytes.length);
     if (size > this.#limits.valueMaxBytes) throw stateRefused('too-large', this.#limits, 'none', size);
     const change = { name: key, ...listingChangeOf(options) };
     const changes = options?.changes && { receiver: key, ...options.changes };
-    this.#throwIfRejected(
-      this.#lifecycle.store.write(digestOf(key), write, fence, this.#limits, change, changes),
-    );
+    this.#throwIfRejected(this.#lifecycle.store.write(digestOf(key), write, fence, limits, change, changes));
   }
 
   #throwIfRejected(refusal: StateRefusal | undefined): void {

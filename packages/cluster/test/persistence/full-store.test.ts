@@ -1,0 +1,49 @@
+// Tests that a full store can be emptied, and that the work which it rejects costs little.
+
+import { memoryStateStore, message, reliable } from '@actor/core';
+import { expect, test } from 'vitest';
+import { type Context, Log, open, Witness } from '../durable/harness.ts';
+
+async function openSmall() {
+  const box = await open({ store: memoryStateStore({ totalMaxBytes: 100_000 })() });
+  let count = 0;
+  const write = (bytes: number) =>
+    box
+      .act((ctx) => void ctx.state.list.push('x'.repeat(bytes)), `new${(count += 1)}`)
+      .then(
+        () => true,
+        () => false,
+      );
+  async function fill(): Promise<void> {
+    for (const bytes of [10_000, 1_000, 100, 1]) while (await write(bytes));
+  }
+  return { ...box, write, fill };
+}
+
+test.each<[string, (ctx: Context) => void]>([
+  ['stores its reply', (ctx) => ctx.delete()],
+  ['sends a message', (ctx) => (ctx.outbox(Witness, 'audit').tell.note('erased'), ctx.delete())],
+])('a deletion that %s succeeds on a full store, and frees its items', async (_, body) => {
+  const { act, fill, write, boxes, register, settle, simulation } = await openSmall();
+  await act((ctx) => void ctx.collection(Log).append('x'.repeat(10_000)));
+  await fill();
+  await settle(reliable(boxes.get('x')).ask.act(register(body), { timeoutMs: 5_000 }));
+  await simulation.advance(60_000);
+  expect(await write(5_000)).toBe(true);
+});
+
+test('reminders that a full store rejects back off, and the store is logged once', async () => {
+  const { act, register, simulation, warnings } = await openSmall();
+  let tries = 0;
+  const grow = register((ctx) => ((tries += 1), ctx.state.list.push('x'.repeat(40_000))));
+  for (let id = 0; id < 10; id += 1)
+    await act((ctx) => ctx.remind('bill', { afterMs: 30_000 }, message('run', grow)), `${id}`);
+  await act((ctx) => void ctx.state.list.push('x'.repeat(70_000)));
+  await simulation.advance(300_000);
+  tries = 0;
+  await simulation.advance(120_000);
+  expect(tries).toBeGreaterThan(0);
+  expect(tries).toBeLessThanOrEqual(10 * 5);
+  expect(warnings.filter((line) => line['reminder'] !== undefined)).toEqual([]);
+  expect(warnings.filter((line) => JSON.stringify(line).includes('the store is full;'))).toHaveLength(1);
+});
