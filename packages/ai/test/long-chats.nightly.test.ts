@@ -56,13 +56,14 @@ async function costOfTurns(messageCount: number) {
     cost.writtenBytes += taken;
     cost.readBytes += returned;
   };
-  const memory = memoryStateStore();
-  const store = (...args: Parameters<typeof memory>): StateStore => counted(memory(...args), count);
+  const memory = Object.assign(memoryStateStore()(), { stop: async () => {} });
+  const store = (): StateStore => counted(memory, count);
   await inWorld(
     { ...alone, hosting: { store, stateLoss: 'accepted' } },
     async ({ open, cluster, script }) => {
       await fill(cluster.app, messageCount);
-      // The chat is passivated, so the first turn also loads it.
+      // The first turn also loads the chat.
+      await cluster.crash();
       await cluster.skip(3_600_000);
       Object.assign(cost, { calls: 0, writtenBytes: 0, readBytes: 0 });
       const tab = open();
