@@ -45,9 +45,9 @@ async function open(version: 8 | 9, { deduplicateForMs, totalMaxBytes }: Setup =
     simulation.settle(call.catch(({ code, cause }: ActorError) => (isActorError(cause) ? cause.code : code)));
   const note = (key: string, payload = 0, id = 'x') => reliable(tills.get(id)).tell.note(payload, { key });
   const { runtime } = world.seat('a');
-  const { wallMs } = runtime;
+  const wallMs = runtime.wallMs.bind(runtime);
   let skippedMs = 0;
-  vi.spyOn(runtime, 'wallMs').mockImplementation(() => wallMs.call(runtime) + skippedMs);
+  vi.spyOn(runtime, 'wallMs').mockImplementation(() => wallMs() + skippedMs);
   return {
     simulation,
     store,
