@@ -23,7 +23,7 @@ const till = durable(
     state: () => ({ total: 0 }),
     on: {
       add: ({ state }, length) => ((state.total += 1), 'x'.repeat(length)),
-      note: ({ state }) => (state.total += 1),
+      note: ({ state }) => void (state.total += 1),
       total: ({ state }) => state.total,
     },
   },
