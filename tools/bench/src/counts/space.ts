@@ -57,6 +57,7 @@ interface Probe {
   readonly call: string;
   readonly store: string;
   readonly isReady: () => boolean;
+  readonly countRuns: () => Promise<number>;
   readonly run: () => Promise<void>;
   readonly readBytes: () => Promise<number>;
 }
@@ -95,6 +96,7 @@ export async function measureSpace(dir: string, count: number) {
       call,
       store: label,
       isReady: () => cluster.health().ready,
+      countRuns: () => handles.jobs.count(),
       run: () => inParallel(count, (at) => perform(handles, ids[at] ?? ''), 32),
       readBytes: async () =>
         store === 'postgres'
@@ -108,26 +110,35 @@ export async function measureSpace(dir: string, count: number) {
       stores.map((store, storeAt) => startProbe(call, store, `node_${at}_${storeAt}`)),
     ),
   );
-  const quiet = () => untilQuiet(() => sent.statements + raftWrites, 1_000, 50);
   async function readAll(): Promise<number[]> {
-    await quiet();
     const sizes = [];
     for (const { readBytes } of probes) sizes.push(await readBytes());
     return sizes;
   }
 
-  const before = await readAll();
-  await Promise.all(probes.map(({ run }) => run()));
-  const readings = [await readAll()];
-  for (const [at, days] of agesInDays.slice(1).entries()) {
-    // The leases end, and a node deletes no run within a minute of regaining its shard.
-    for (const ms of [(days - (agesInDays[at] ?? 0)) * dayMs, 120_000, 120_000]) {
-      skip(ms);
-      await quiet();
+  /** Reads the sizes once they have stopped shrinking. */
+  async function readAfterCleanup(): Promise<number[]> {
+    for (let earlier: number[] = []; ;) {
+      // A long skip ends the leases, and a node deletes no run within a minute of regaining its shard.
       await pollUntil('the nodes to be ready', () => probes.every(({ isReady }) => isReady()));
+      skip(120_000);
+      await untilQuiet(() => sent.statements + raftWrites, 2_000, 100);
+      const sizes = await readAll();
+      if (sizes.every((bytes, at) => bytes >= (earlier[at] ?? Infinity) - count)) return sizes;
+      earlier = sizes;
     }
-    readings.push(await readAll());
   }
+
+  const before = await readAll();
+  const atFirst = [];
+  for (const { run, readBytes } of probes) atFirst.push(await run().then(readBytes));
+  const readings = [atFirst];
+  for (const [at, days] of agesInDays.slice(1).entries()) {
+    skip((days - (agesInDays[at] ?? 0)) * dayMs);
+    readings.push(await readAfterCleanup());
+  }
+  for (const { call, store, countRuns } of probes)
+    if ((await countRuns()) > 0) throw new Error(`${store} still has expired runs of "${call}".`);
   return probes.map(({ call, store }, at) => ({
     call,
     store,
