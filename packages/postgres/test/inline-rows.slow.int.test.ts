@@ -239,6 +239,58 @@ describe.skipIf(!hasPostgres)("index rows and reminders in an entity's own row",
       expect(await isValid('built')).toBe(true);
     });
 
+    const builds = () => sql('select command from pg_stat_progress_create_index');
+
+    test("a build outlasts the pool's statement timeout, which applies again afterwards", async () => {
+      await withoutIndex('long');
+      const limited = new Pool({ connectionString: server.connectionString, max: 1 });
+      const client = await pool.connect();
+      onTestFinished(() => (client.release(true), limited.end()));
+      await limited.query('set statement_timeout = 1500');
+      await client.query('begin; lock table long.entity in row exclusive mode');
+      const started = open('long', 9, limited);
+      await expect.poll(builds, { timeout: 9_000 }).toHaveLength(1);
+      await Promise.all([started, client.query('select pg_sleep(2); commit')]);
+      expect((await limited.query('show statement_timeout')).rows).toEqual([{ statement_timeout: '1500ms' }]);
+      expect(await sql(`select from pg_locks where locktype = 'advisory' and objsubid = 2`)).toEqual([]);
+    });
+
+    test('a start builds the index concurrently if another node has just applied the step before it', async () => {
+      await withoutIndex('behind');
+      const client = await pool.connect();
+      onTestFinished(() => client.release(true));
+      await client.query(
+        'delete from behind.schema_step where version = 25; select pg_advisory_lock(4927301846)',
+      );
+      const started = open('behind');
+      await expect
+        .poll(() => sql('select from pg_locks where not granted'), { timeout: 9_000 })
+        .toHaveLength(1);
+      await client.query('insert into behind.schema_step values (25, 1)');
+      await client.query(
+        'begin; lock table behind.entity in row exclusive mode; select pg_advisory_unlock_all()',
+      );
+      const isConcurrent = expect
+        .poll(builds, { timeout: 9_000 })
+        .toEqual([{ command: 'CREATE INDEX CONCURRENTLY' }]);
+      await Promise.all([started, isConcurrent.then(() => client.query('commit'))]);
+    });
+
+    test('of several starts, only one builds the index', async () => {
+      await withoutIndex('several');
+      const client = await pool.connect();
+      onTestFinished(() => client.release(true));
+      // The server shows no progress for a build that still waits for its lock.
+      await client.query('begin; lock table several.entity in share mode');
+      const waiting = () => sql('select from pg_locks where not granted');
+      const started = open('several');
+      await expect.poll(waiting, { timeout: 9_000 }).toHaveLength(1);
+      await expect(open('several')).rejects.toMatchObject({ retryable: true });
+      expect(await waiting()).toHaveLength(1);
+      await client.query('commit');
+      await started;
+    });
+
     test('the next start repeats a build that was interrupted', async () => {
       await withoutIndex('again');
       const client = await pool.connect();

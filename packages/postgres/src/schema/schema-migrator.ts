@@ -65,9 +65,12 @@ export class SchemaMigrator {
     database.serverDefaults = serverDefaults;
     for (let applied = found; !isComplete(applied, schema);) {
       try {
-        const { index } = migrationSteps[applied.length] ?? {};
+        const count = applied.length;
+        const { index } = migrationSteps[count] ?? {};
         if (index !== undefined) await buildIndex(database, quoteIdentifier(schema), index);
-        applied = await database.transaction('migrating the schema', (run) => applyNextSteps(run, schema));
+        applied = await database.transaction('migrating the schema', (run) =>
+          applyNextSteps(run, schema, count),
+        );
       } catch (cause) {
         const error = withRemedy(cause, schema, applied.length);
         if (isLockTimeout(cause) || isStatementTimeout(cause))
@@ -104,7 +107,8 @@ async function inspectSchema(database: Database, schema: string, logger: Logger)
   return isNew ? [] : readAppliedSteps((text) => database.query('reading the schema version', text), schema);
 }
 
-async function applyNextSteps(run: RunStatement, schema: string): Promise<AppliedSteps> {
+/** Applies nothing if another node has added to the `count` steps, because the next step's index may not be built yet. */
+async function applyNextSteps(run: RunStatement, schema: string, count: number): Promise<AppliedSteps> {
   await run({ text: 'select pg_advisory_xact_lock($1)', values: [migrationLockId] });
   // Check first, because `create schema if not exists` requires the CREATE privilege even if the schema exists.
   const name = quoteIdentifier(schema);
@@ -116,6 +120,7 @@ async function applyNextSteps(run: RunStatement, schema: string): Promise<Applie
       create table if not exists schema_step (version bigint primary key, since bigint not null, made_at timestamptz not null default now())`,
   });
   const applied = await readAppliedSteps(run, schema);
+  if (applied.length !== count) return applied;
   // A new schema gets all steps at once. A live one gets one step per transaction, so that one step's locks are not
   // held while the next step waits.
   const missing = migrationSteps.slice(applied.length, applied.length === 0 ? undefined : applied.length + 1);
