@@ -64,3 +64,38 @@ test('a run whose history can never fit into its store becomes stuck and can be 
   expect(await world.settle(one.status())).toMatchObject({ state: 'stuck' });
   expect(await world.settle(one.cancel('too large'))).toMatchObject({ state: 'cancelled' });
 });
+
+test.each([8, 9])(
+  'a full store of version %i lets waiting runs be cancelled and deleted',
+  async (version) => {
+    const world = new World({ hasRaft: true });
+    const undone: string[] = [];
+    const code = workflow(Job, async (run) => {
+      await run.step('book', () => 1, { undo: () => void undone.push(run.id) });
+      await run.until('note');
+    });
+    const store = memoryStateStore({ totalMaxBytes: 100_000 });
+    const runs = await world.node('a', code, { store, stateLoss: 'accepted' });
+    if (version === 9) await world.settle(world.cluster('a').upgrade());
+    let count = 0;
+    const start = (bytes: number, id = `${(count += 1)}`) =>
+      world.settle(runs.get(id).start('x'.repeat(bytes), { timeoutMs: 1_000 })).then(
+        () => true,
+        () => false,
+      );
+    async function fill(): Promise<void> {
+      for (const bytes of [10_000, 1_000, 100, 1]) while (await start(bytes));
+      await world.pass(10_000);
+    }
+    for (const id of ['cancelled', 'deleted']) await start(10_000, id);
+    await fill();
+    await world.settle(runs.get('cancelled').cancel('no room'));
+    await world.pass(1_000);
+    expect(await world.settle(runs.get('cancelled').status())).toMatchObject({ state: 'cancelled' });
+    await world.settle(runs.get('cancelled').delete());
+    await fill();
+    await world.settle(runs.get('deleted').delete({ cancel: true }));
+    expect(undone).toEqual(['cancelled', 'deleted']);
+    expect(await start(1_000)).toBe(true);
+  },
+);

@@ -1,11 +1,12 @@
 // Tests that a full store can be emptied, and that the work which it rejects costs little.
 
 import { memoryStateStore, message, reliable } from '@actor/core';
+import { memoryStorage, raft } from '@actor/raft';
 import { expect, test } from 'vitest';
-import { type Context, Log, open, Witness } from '../durable/harness.ts';
+import { type Context, Log, open, type Setup, Witness } from '../durable/harness.ts';
 
-async function openSmall() {
-  const box = await open({ store: memoryStateStore({ totalMaxBytes: 100_000 })() });
+async function openSmall(config: Setup['config'] = {}) {
+  const box = await open({ config, store: memoryStateStore({ totalMaxBytes: 100_000 })() });
   let count = 0;
   const write = (bytes: number) =>
     box
@@ -30,6 +31,26 @@ test.each<[string, (ctx: Context) => void]>([
   await settle(reliable(boxes.get('x')).ask.act(register(body), { timeoutMs: 5_000 }));
   await simulation.advance(60_000);
   expect(await write(5_000)).toBe(true);
+});
+
+test('a deletion succeeds on a full store if its reply is the first one of its window', async () => {
+  const consensus = raft({ storage: memoryStorage() });
+  const { act, fill, boxes, cluster, register, settle } = await openSmall({ consensus });
+  await act((ctx) => void ctx.collection(Log).append('x'.repeat(10_000)));
+  await settle(cluster.upgrade());
+  await fill();
+  const erase = register((ctx) => ctx.delete());
+  await expect(
+    settle(reliable(boxes.get('x')).ask.act(erase, { timeoutMs: 5_000 })),
+  ).resolves.toBeUndefined();
+});
+
+test('a deletion succeeds on a full store if its message is the first one to pass the wrapper', async () => {
+  const { act, fill } = await openSmall();
+  await act((ctx) => void ctx.state.list.push('x'.repeat(10_000)));
+  await fill();
+  const erasure = act((ctx) => (ctx.outbox(Witness, 'audit').tell.note('erased'), ctx.delete()));
+  await expect(erasure).resolves.toBeUndefined();
 });
 
 test('reminders that a full store rejects back off, and the store is logged once', async () => {

@@ -158,6 +158,8 @@ export class ReplyWindows {
         const directory = { name: this.#directoryName, value: Buffer.from(JSON.stringify(listed)) };
         await writer.save(format.encodePayload(newMessageId(runtime)), {
           changes: { send: [cleanup], consume: [], items: [directory] },
+          // A deletion with a reply waits for this write.
+          usesReserve: true,
         });
         this.#listed = listed;
         return;

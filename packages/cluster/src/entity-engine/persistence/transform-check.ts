@@ -57,7 +57,12 @@ export async function findMethodWithoutTransform(
   try {
     for (const method of ['save', 'append'] as const) {
       const changes = { send: [newMessage()], consume: [], items: [{ name, value: probeValue }] };
-      await wrapper[method](key, probeValue, { epoch: 1, version: version + 1 }, { changes });
+      await wrapper[method](
+        key,
+        probeValue,
+        { epoch: 1, version: version + 1 },
+        { changes, usesReserve: true },
+      );
       version += 1;
       if (await isStoredUnchanged()) return `${method}()`;
     }
