@@ -46,8 +46,8 @@ test('the error for a missing certificate file names the file', () => {
 
 test.each([
   ['sslmode=required', 'set sslmode to one of'],
-  ['sslmode=verify-ca', "set sslrootcert to your provider's CA file"],
-  ['sslmode=require&sslrootcert=system', 'set sslmode=verify-full'],
+  ['sslmode=verify-ca&uselibpqcompat=true', "set sslrootcert to your provider's CA file"],
+  ['sslmode=require&uselibpqcompat=true&sslrootcert=system', 'set sslmode=verify-full'],
   [`sslrootcert=${encodeURIComponent(import.meta.filename)}`, 'at least one certificate'],
   [`sslcert=${encodeURIComponent(import.meta.filename)}`, 'set both sslcert and sslkey'],
   ['sslmode=require&sslkey=-----BEGIN', 'not to its contents'],

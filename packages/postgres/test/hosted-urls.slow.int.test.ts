@@ -96,36 +96,36 @@ describe.skipIf(!hasPostgres)('the URLs of hosting providers', () => {
   afterEach(() => void vi.unstubAllEnvs());
   afterAll(() => Promise.all(servers.map((server) => server.remove())));
 
-  const untrusted = /^ACTOR_UNAUTHENTICATED: .* Set sslrootcert/;
+  const untrusted = /^ACTOR_UNAUTHENTICATED: .* Set sslrootcert.* or sslmode=no-verify/;
+  const misnamed = /^ACTOR_UNAUTHENTICATED: .*Use the host name.*uselibpqcompat=true/;
   const unbound = /^ACTOR_UNAUTHENTICATED: .*did not use channel binding/;
   test.each<[string, RegExp]>([
     ['scram:secret@DB', /^TLS$/],
     ['shop@PLAIN', /^plain$/],
-    ['shop@PLAIN?sslmode=allow', /^plain$/],
     ['shop@DB?sslmode=disable', /^plain$/],
     ['scram:secret@DB?sslmode=disable', /^ACTOR_UNAUTHENTICATED: .*Check the user and sslmode/],
-    ['scram:secret@DB?sslmode=require', /^TLS$/],
-    ['scram:secret@DB?sslmode=require&pgbouncer=true&supa=base-pooler.x', /^TLS$/],
-    ['shop@PLAIN?sslmode=require', /^ACTOR_CONFIG_INVALID: .*sslmode=disable/],
-    ['scram:secret@MISNAMED?sslmode=require&sslrootcert=CA', /^TLS$/],
-    ['scram:secret@DB?sslmode=require&sslrootcert=OTHER', untrusted],
-    ['scram:secret@MISNAMED?sslmode=verify-ca&sslrootcert=CA', /^TLS$/],
-    ['scram:secret@DB?sslmode=verify-ca&sslrootcert=OTHER', untrusted],
-    ['scram:secret@DB?sslmode=verify-full&sslrootcert=CA', /^TLS$/],
+    ...['allow', 'prefer', 'require', 'verify-ca', 'verify-full'].flatMap((mode): [string, RegExp][] => [
+      [`shop@PLAIN?sslmode=${mode}`, /^ACTOR_CONFIG_INVALID: .*sslmode=disable/],
+      [`scram:secret@DB?sslmode=${mode}`, untrusted],
+      [`scram:secret@DB?sslmode=${mode}&sslrootcert=OTHER`, untrusted],
+      [`scram:secret@MISNAMED?sslmode=${mode}&sslrootcert=CA`, misnamed],
+      [`scram:secret@DB?sslmode=${mode}&sslrootcert=CA`, /^TLS$/],
+    ]),
+    ['scram:secret@DB?sslmode=no-verify&pgbouncer=true&supa=base-pooler.x', /^TLS$/],
+    ['scram:secret@DB?sslmode=require&uselibpqcompat=true', /^TLS$/],
+    ['shop@PLAIN?sslmode=prefer&uselibpqcompat=true', /^ACTOR_CONFIG_INVALID: /],
+    ['scram:secret@DB?sslmode=require&uselibpqcompat=true&sslrootcert=OTHER', untrusted],
+    ['scram:secret@MISNAMED?sslmode=verify-ca&uselibpqcompat=true&sslrootcert=CA', /^TLS$/],
+    ['scram:secret@DB?sslmode=verify-ca&uselibpqcompat=true&sslrootcert=OTHER', untrusted],
     ['scram:secret@DB?sslmode=verify-full&sslrootcert=JOINED', /^TLS$/],
-    [
-      'scram:secret@MISNAMED?sslmode=verify-full&sslrootcert=CA',
-      /^ACTOR_UNAUTHENTICATED: .*Use the host name/,
-    ],
-    ['scram:secret@DB?sslmode=verify-full', untrusted],
     ['scram:secret@DB?sslrootcert=system', untrusted],
     ['scram:secret@DB?ssl=true', untrusted],
     ['scram:secret@DB?sslmode=no-verify&sslrootcert=OTHER', /^TLS$/],
     ['holder@DB?sslmode=verify-ca&sslrootcert=CA&sslcert=CERT&sslkey=KEY', /^TLS$/],
-    ['scram:secret@DB?sslmode=require&channel_binding=require', /^TLS$/],
-    ['clear:secret@DB?sslmode=require&channel_binding=prefer', /^TLS$/],
-    ['clear:secret@DB?sslmode=require&channel_binding=require', unbound],
-    ['shop@DB?sslmode=require&channel_binding=require', unbound],
+    ['scram:secret@DB?sslmode=require&sslrootcert=CA&channel_binding=require', /^TLS$/],
+    ['clear:secret@DB?sslmode=no-verify&channel_binding=prefer', /^TLS$/],
+    ['clear:secret@DB?sslmode=no-verify&channel_binding=require', unbound],
+    ['shop@DB?sslmode=no-verify&channel_binding=require', unbound],
     ['shop@/postgres?host=DIR&port=PORT&sslmode=require', /^plain$/],
   ])('%s gives %s', async (url, expected) => {
     expect(await outcomeOf(open(url))).toMatch(expected);
@@ -137,6 +137,16 @@ describe.skipIf(!hasPostgres)('the URLs of hosting providers', () => {
     for (const [name, value] of Object.entries({ ...variables, ...tls })) vi.stubEnv(name, expand(value));
     expect(await outcomeOf(open(''))).toBe('TLS');
     expect(await outcomeOf(open('?sslrootcert=OTHER'))).toMatch(untrusted);
+  });
+
+  test.each([
+    ['require', ''],
+    ['prefer', '?uselibpqcompat=true'],
+    ['disable', '?sslrootcert=OTHER'],
+    ['no-verify', '?ssl=true'],
+  ])('PGSSLMODE=%s verifies the server with the parameters "%s"', async (mode, query) => {
+    vi.stubEnv('PGSSLMODE', mode);
+    expect(await outcomeOf(open(`shop@DB${query}`))).toMatch(untrusted);
   });
 
   test('each new connection reads the CA file, and fails while it is unreadable', async () => {

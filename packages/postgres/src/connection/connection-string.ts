@@ -1,6 +1,6 @@
 // Reads a connection string and the PG* variables. The `pg` driver parses some malformed strings as another address,
-// ignores most variables, and gives `sslmode` other meanings than libpq. So this file decides about TLS itself, and
-// rejects what the driver would get wrong.
+// ignores most variables, and plans to stop verifying the server for some values of `sslmode`. So this file decides
+// about TLS itself, and rejects what the driver would get wrong.
 
 import { readFileSync } from 'node:fs';
 import { type ConnectionOptions, createSecureContext, type SecureVersion } from 'node:tls';
@@ -33,18 +33,21 @@ const unescapedPasswordPattern = /^[\w+.-]+:\/\/([^@/?]*:[^@/?]*[/?][^=]*@[^?]*\
 const formHint = 'use the form postgres://user:password@host:5432/database';
 const encodingHint = `${formHint}, and encode the user and the password with encodeURIComponent()`;
 
-/** The driver's `ssl` parameter. */
-const modesBySsl: Readonly<Record<string, string>> = {
-  true: 'verify-full',
-  1: 'verify-full',
+/** What a connection does about TLS. `optional` uses it without a check, if the server offers it. */
+type TlsMode = 'disable' | 'optional' | 'no-verify' | 'verify-ca' | 'verify-full';
+
+/** The values of `sslmode`, and of the driver's `ssl`, that don't verify the server. */
+const unverifiedModes: Readonly<Record<string, TlsMode>> = {
+  disable: 'disable',
   false: 'disable',
   0: 'disable',
+  'no-verify': 'no-verify',
 };
 
 /** The values that each parameter may have. Ignoring another would reach another server, or skip a check. */
 const allowedValues: Readonly<Record<string, readonly string[]>> = {
   sslmode: ['disable', 'allow', 'prefer', 'require', 'verify-ca', 'verify-full', 'no-verify'],
-  ssl: [...Object.keys(modesBySsl), 'no-verify'],
+  ssl: ['true', '1', 'false', '0', 'no-verify'],
   sslnegotiation: ['postgres', 'direct'],
   sslcertmode: ['allow'],
   channel_binding: ['disable', 'prefer', 'require'],
@@ -92,13 +95,8 @@ export function readConnectionString(text = ''): ConnectionSettings {
   const connectionString = text.slice(0, text.length - query.length) + others.join('&');
   const { host, port } = readAddress(connectionString);
   const isDirect = lookup('sslnegotiation') === 'direct';
-  const hasFiles = (lookup('sslrootcert') ?? lookup('sslcert')) !== undefined;
-  const ssl = parameters.get('sslmode') ? undefined : lookup('ssl');
-  const given = ssl === undefined ? lookup('sslmode') : (modesBySsl[ssl] ?? ssl);
   // A server offers no TLS on a Unix socket.
-  const mode = host.startsWith('/')
-    ? 'disable'
-    : (given ?? (hasFiles || isDirect ? 'verify-full' : 'prefer'));
+  const mode = host.startsWith('/') ? 'disable' : readTlsMode(parameters, lookup);
   const readTls = mode === 'disable' ? undefined : () => readTlsOptions(mode, lookup);
   readTls?.();
   const binding = lookup('channel_binding') ?? 'disable';
@@ -113,7 +111,7 @@ export function readConnectionString(text = ''): ConnectionSettings {
     config,
     address: `${host}:${port}`,
     readTls,
-    isTlsOptional: !isDirect && (mode === 'prefer' || mode === 'allow'),
+    isTlsOptional: mode === 'optional',
     requiresChannelBinding: binding === 'require',
     hasStatementTimeout: parameters.has('statement_timeout'),
   };
@@ -132,8 +130,27 @@ function readAddress(connectionString: string): { readonly host: string; readonl
   return client;
 }
 
-/** See https://www.postgresql.org/docs/current/libpq-ssl.html */
-function readTlsOptions(mode: string, lookup: Lookup): ConnectionOptions {
+/**
+ * Whatever asks for TLS verifies the server, unless it explicitly opts out. No variable weakens what the URL asks for.
+ * Both hold in `pg` 8 too, and deployments rely on them.
+ */
+function readTlsMode(parameters: ReadonlyMap<string, string>, lookup: Lookup): TlsMode {
+  const inUrl: Lookup = (name) => parameters.get(name) || undefined;
+  const sslmode = inUrl('sslmode');
+  if (inUrl('uselibpqcompat') === 'true') {
+    if (sslmode === 'prefer' || (sslmode === 'require' && lookup('sslrootcert') === undefined))
+      return 'no-verify';
+    if (sslmode === 'require' || sslmode === 'verify-ca') return 'verify-ca';
+  }
+  const impliedBy = (source: Lookup): string | undefined =>
+    (source('sslrootcert') ?? source('sslcert')) !== undefined || source('sslnegotiation') === 'direct'
+      ? 'verify-full'
+      : undefined;
+  const given = sslmode ?? impliedBy(inUrl) ?? inUrl('ssl') ?? lookup('sslmode') ?? impliedBy(lookup);
+  return given === undefined ? 'optional' : (unverifiedModes[given] ?? 'verify-full');
+}
+
+function readTlsOptions(mode: TlsMode, lookup: Lookup): ConnectionOptions {
   const root = lookup('sslrootcert');
   if (root === 'system' && mode !== 'verify-full')
     throw unusable(
@@ -170,8 +187,8 @@ function readTlsOptions(mode: string, lookup: Lookup): ConnectionOptions {
         minVersion,
         maxVersion,
       }),
-      rejectUnauthorized: mode === 'verify-full' || (ca !== undefined && mode !== 'no-verify'),
-      ...(mode !== 'verify-full' && { checkServerIdentity: () => undefined }),
+      ...(mode === 'verify-ca' && { checkServerIdentity: () => undefined }),
+      ...((mode === 'optional' || mode === 'no-verify') && { rejectUnauthorized: false }),
     };
   } catch (error) {
     throw unusable(`check sslcert, sslkey, sslpassword and the TLS versions: ${messageOf(error)}`, error);

@@ -74,9 +74,9 @@ function classifyLoginError(error: unknown): ActorErrorCode | undefined {
 function remedyFor(error: unknown, code: ActorErrorCode): string {
   const cause = String(systemCode(error));
   if (cause === 'ERR_TLS_CERT_ALTNAME_INVALID')
-    return '. Use the host name in the certificate, or sslmode=verify-ca with sslrootcert';
+    return '. Use the host name in the certificate, or sslmode=verify-ca&uselibpqcompat=true with sslrootcert';
   if (certificateErrorCodes.test(cause))
-    return ". Set sslrootcert or PGSSLROOTCERT to your provider's current CA file";
+    return ". Set sslrootcert or PGSSLROOTCERT to your provider's current CA file, or sslmode=no-verify to accept any certificate";
   const lacksTls = code === 'ACTOR_CONFIG_INVALID' && sqlStateOf(error) === '';
   if (lacksTls) return '. Turn on TLS on the server, or set sslmode=disable';
   return cause === '28000' ? '. Check the user and sslmode against what the server allows' : '';
