@@ -79,9 +79,22 @@ describe.skipIf(!hasPostgres)("the application's share of a pool", () => {
     const first = await pool.connect();
     await expect(pool.query('select')).rejects.toThrow("The application's SQL holds 1 of the pool's 3");
     const others = Promise.all([pool.connect(), pool.connect()]);
+    expect(pool.waitingCount).toBe(2);
     await store.stop();
     for (const client of [first, ...(await others)]) client.release();
     expect(() => first.release()).toThrow('already been released');
     expect([pool.totalCount, pool.idleCount]).toEqual([3, 3]);
+  });
+
+  test("a repeated call of a callback's `done` doesn't release the connection of its next user", async () => {
+    const pool = openPool(1);
+    postgres({ pool });
+    const done = await new Promise<() => void>((resolve) =>
+      pool.connect((_, __, release) => resolve(release)),
+    );
+    done();
+    const next = await pool.connect();
+    expect(done).toThrow('already been released');
+    next.release();
   });
 });

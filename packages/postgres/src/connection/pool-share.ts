@@ -38,10 +38,18 @@ export class PoolShare {
       const connecting = this.#connect();
       if (callback === undefined) return connecting;
       return void connecting.then(
-        (one) => callback(undefined, one, (error) => one.release(error)),
+        // The pool replaces `release` for each user, and a repeated call must not reach that of the next one.
+        (one) => callback(undefined, one, one.release.bind(one)),
         (error: unknown) => callback(error, undefined, () => {}),
       );
     }) as Pool['connect'];
+    // Applications monitor this count of a `pg.Pool` to learn that it is too small.
+    const prototype = Object.getPrototypeOf(pool) as object | null;
+    if (prototype === null || !('waitingCount' in prototype)) return;
+    Object.defineProperty(pool, 'waitingCount', {
+      configurable: true,
+      get: () => Number(Reflect.get(prototype, 'waitingCount', pool)) + this.#waiting.size,
+    });
   }
 
   /** Keeps one more connection from the application, until the returned function is called. */
