@@ -75,3 +75,14 @@ test.each(['fails', 'hangs'])('a request that %s does not fail the reads that wa
   void read();
   expect(requests).toHaveLength(3);
 });
+
+test('a lost request delays identical reads only briefly', async () => {
+  read().catch(() => {});
+  const retries = Promise.all([read(), read()]);
+  await simulation.advance(101);
+  expect(requests).toHaveLength(2);
+  await reply(1);
+  expect(await retries).toHaveLength(2);
+  void read();
+  expect(requests).toHaveLength(3);
+});

@@ -3,13 +3,21 @@
 // A read never joins a request that has been sent, because that request may precede a write that the caller has seen
 // acknowledged. It waits for that request to settle, and shares the next one with the reads that have arrived meanwhile.
 
+import type { Runtime } from '@actor/core';
+
+/** The longest wait for an earlier request. That one may be lost, and must not hold up a retry or a probe of the store. */
+const waitMaxMs = 100;
+
 interface OpenRead<T> {
   readonly settled: Promise<void>;
   next: Promise<T> | undefined;
 }
 
-/** @param read - It must always settle. Its arguments and its result are plain data, bytes and dates. */
-export function shareReads<A extends unknown[], T>(read: (...args: A) => Promise<T>): typeof read {
+/** @param read - Its arguments and its result are plain data, bytes and dates. */
+export function shareReads<A extends unknown[], T>(
+  runtime: Runtime,
+  read: (...args: A) => Promise<T>,
+): typeof read {
   const openReads = new Map<string, OpenRead<T>>();
   function send(key: string, args: A): Promise<T> {
     const result = read(...args);
@@ -22,7 +30,10 @@ export function shareReads<A extends unknown[], T>(read: (...args: A) => Promise
     const key = keyOf(args);
     const open = openReads.get(key);
     if (open === undefined) return send(key, args);
-    open.next ??= open.settled.then(() => send(key, args));
+    open.next ??= new Promise<void>((resolve) => {
+      const timer = runtime.after(waitMaxMs, resolve);
+      void open.settled.then(() => timer.cancel()).then(resolve);
+    }).then(() => send(key, args));
     return open.next.then((result) => copyOf(result) as T);
   };
 }
