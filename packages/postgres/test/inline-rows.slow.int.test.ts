@@ -4,6 +4,7 @@ import { Pool } from 'pg';
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 
 import { postgres } from '../src/index.ts';
+import { isBouncerWanted } from './bouncer.int.ts';
 import { hasPostgres, PostgresServer } from './server.int.ts';
 import { sweepWholeTable } from './sweep.int.ts';
 
@@ -241,42 +242,50 @@ describe.skipIf(!hasPostgres)("index rows and reminders in an entity's own row",
 
     const builds = () => sql('select command from pg_stat_progress_create_index');
 
-    test("a build outlasts the pool's statement timeout, which applies again afterwards", async () => {
-      await withoutIndex('long');
-      const limited = new Pool({ connectionString: server.connectionString, max: 1 });
-      const client = await pool.connect();
-      onTestFinished(() => (client.release(true), limited.end()));
-      await limited.query('set statement_timeout = 1500');
-      await client.query('begin; lock table long.entity in row exclusive mode');
-      const started = open('long', 9, limited);
-      await expect.poll(builds, { timeout: 9_000 }).toHaveLength(1);
-      await Promise.all([started, client.query('select pg_sleep(2); commit')]);
-      expect((await limited.query('show statement_timeout')).rows).toEqual([{ statement_timeout: '1500ms' }]);
-      expect(await sql(`select from pg_locks where locktype = 'advisory' and objsubid = 2`)).toEqual([]);
-    });
+    test.skipIf(isBouncerWanted)(
+      "a build outlasts the pool's statement timeout, which applies again afterwards",
+      async () => {
+        await withoutIndex('long');
+        const limited = new Pool({ connectionString: server.connectionString, max: 1 });
+        const client = await pool.connect();
+        onTestFinished(() => (client.release(true), limited.end()));
+        await limited.query('set statement_timeout = 1500');
+        await client.query('begin; lock table long.entity in row exclusive mode');
+        const started = open('long', 9, limited);
+        await expect.poll(builds, { timeout: 9_000 }).toHaveLength(1);
+        await Promise.all([started, client.query('select pg_sleep(2); commit')]);
+        expect((await limited.query('show statement_timeout')).rows).toEqual([
+          { statement_timeout: '1500ms' },
+        ]);
+        expect(await sql(`select from pg_locks where locktype = 'advisory' and objsubid = 2`)).toEqual([]);
+      },
+    );
 
-    test('a start builds the index concurrently if another node has just applied the step before it', async () => {
-      await withoutIndex('behind');
-      const client = await pool.connect();
-      onTestFinished(() => client.release(true));
-      await client.query(
-        'delete from behind.schema_step where version = 25; select pg_advisory_lock(4927301846)',
-      );
-      const started = open('behind');
-      await expect
-        .poll(() => sql('select from pg_locks where not granted'), { timeout: 9_000 })
-        .toHaveLength(1);
-      await client.query('insert into behind.schema_step values (25, 1)');
-      await client.query(
-        'begin; lock table behind.entity in row exclusive mode; select pg_advisory_unlock_all()',
-      );
-      const isConcurrent = expect
-        .poll(builds, { timeout: 9_000 })
-        .toEqual([{ command: 'CREATE INDEX CONCURRENTLY' }]);
-      await Promise.all([started, isConcurrent.then(() => client.query('commit'))]);
-    });
+    test.skipIf(isBouncerWanted)(
+      'a start builds the index concurrently if another node has just applied the step before it',
+      async () => {
+        await withoutIndex('behind');
+        const client = await pool.connect();
+        onTestFinished(() => client.release(true));
+        await client.query(
+          'delete from behind.schema_step where version = 25; select pg_advisory_lock(4927301846)',
+        );
+        const started = open('behind');
+        await expect
+          .poll(() => sql('select from pg_locks where not granted'), { timeout: 9_000 })
+          .toHaveLength(1);
+        await client.query('insert into behind.schema_step values (25, 1)');
+        await client.query(
+          'begin; lock table behind.entity in row exclusive mode; select pg_advisory_unlock_all()',
+        );
+        started.catch(() => {});
+        await expect.poll(builds, { timeout: 9_000 }).toEqual([{ command: 'CREATE INDEX CONCURRENTLY' }]);
+        await client.query('commit');
+        await started;
+      },
+    );
 
-    test('of several starts, only one builds the index', async () => {
+    test.skipIf(isBouncerWanted)('of several starts, only one builds the index', async () => {
       await withoutIndex('several');
       const client = await pool.connect();
       onTestFinished(() => client.release(true));
