@@ -147,3 +147,32 @@ test.each([
   await skip(4);
   expect(await storedIds()).toEqual([]);
 });
+
+test("an id or a key that is made from a job's generated id is remembered", async () => {
+  const { world, runs, ran, skip } = await open();
+  const id = await world.settle(runs.enqueue('job'));
+  for (let repeat = 0; repeat < 2; repeat += 1) {
+    await world.settle(runs.startAll(['batched'], { key: id }));
+    await world.settle(runs.startAll(['separate'], { key: id, subject: 'ann' }));
+    await world.settle(runs.get(`${id}/mail`).start('mail'));
+    for (const days of [1, 1]) await skip(days);
+  }
+  expect(ran.toSorted()).toEqual(['batched', 'job', 'mail', 'separate']);
+});
+
+test('the runs of a remembered batch reject result() and every message, until its key is used again', async () => {
+  const { world, job, runs, codeOf, skip } = await open();
+  const ids = await world.settle(runs.startAll(['stays', 'parent'], { key: 'news' }));
+  for (const days of [1, 0.1, 0.1, 0.1, 1]) await skip(days);
+  const later = await world.deploy(job);
+  for (const run of ids.map((id) => later.get(id))) {
+    expect(await codeOf(run.result())).toBe('WORKFLOW_DELETED');
+    expect(await codeOf(run.tell.note('late'))).toBe('WORKFLOW_ENDED');
+    expect(await codeOf(run.ask.price('late'))).toBe('WORKFLOW_ENDED');
+    expect(await world.settle(run.status())).toMatchObject({ state: 'new' });
+  }
+  await skip(5);
+  const [id = ''] = await world.settle(later.startAll(['waits'], { key: 'news' }));
+  await world.settle(later.get(id).tell.note('fresh'));
+  expect(await world.settle(later.get(id).result())).toBe('fresh');
+});

@@ -11,7 +11,7 @@ import { validatePayload, type RunRef } from '../handle/messages.ts';
 import { retryStart } from '../handle/retry-ask.ts';
 import type { StartOptions } from '../contract/run-handle.ts';
 import { toStartTime, delayOptions } from '../handle/call-options.ts';
-import { batchId, newEnqueuedRunId, runIdAt, separateRunId } from '../handle/batch-ids.ts';
+import { batchId, newBatchKey, runIdAt, separateRunId } from '../handle/batch-ids.ts';
 import { RemoteRunHandle } from '../handle/run-handle.ts';
 
 export interface StartAllOptions extends Omit<StartOptions, 'replace' | 'subject' | 'label'> {
@@ -63,7 +63,7 @@ export async function startAll(
   options: StartAllOptions | undefined,
 ): Promise<readonly string[]> {
   const { runtime, refOf } = target;
-  const { key = newEnqueuedRunId(runtime, true), subject, ...rest } = startAllOptions.read(options);
+  const { key = newBatchKey(runtime), subject, ...rest } = startAllOptions.read(options);
   const { timeoutMs: wantedMs, signal, ...time } = delayOptions.read(rest);
   const timeoutMs = Math.min(wantedMs, startRetryMaxMs);
   const untilMs = runtime.monotonicMs() + timeoutMs;

@@ -37,9 +37,12 @@ export const newEnqueuedRunId = (runtime: Runtime, isShort: boolean): string =>
 export const isEnqueuedId = (id: string): boolean =>
   /^([\da-v]{25}~q|[\da-f]{32}-enqueued|([\da-v]{25}|[\da-f]{32})\/batch-00(\/\d+)?)$/.test(id);
 
-/** Returns true if the id begins with one of `enqueue`. `startAll` uses such an id if it gets no key. */
+/** Returns the key of a `startAll` that gets none. It differs from every run's id, which a caller may choose as a key. */
+export const newBatchKey = (runtime: Runtime): string => `${newAscendingToken(runtime)}~a`;
+
+/** Returns true for an id of `enqueue`, and for a batch or a separate run of a `startAll` without a key. */
 export const isGeneratedId = (id: string): boolean =>
-  isEnqueuedId(id) || isEnqueuedId(id.split('/', 1)[0] ?? '');
+  isEnqueuedId(id) || /^[\da-v]{25}~a\/(batch|run)-\d+$/.test(id);
 
 export const isBatchId = (id: string): boolean => /\/batch-\d+$/.test(id);
 

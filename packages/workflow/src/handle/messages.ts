@@ -195,9 +195,13 @@ export interface BatchRunRequest {
   readonly cancels?: string | undefined;
   readonly withView?: boolean | undefined;
   readonly withStart?: boolean | undefined;
+  /** True if the sender understands `isExpired` in the reply. */
+  readonly withExpiry?: boolean | undefined;
 }
 
 export interface BatchRunReply extends RunStatus {
+  /** True if only the batch's key is remembered, so that all its runs have ended. */
+  readonly isExpired?: boolean | undefined;
   /** The run's view, if the request has `withView`. */
   readonly view?: RunView | undefined;
   /** What the run was started with, if the request has `withStart`. */

@@ -24,7 +24,7 @@ import { rejectExcessivePolling } from './polling.ts';
 import type { Runner } from '../runs/runner.ts';
 import {
   describeRun,
-  findRememberedStart,
+  isOnlyRemembered,
   outcomeOfTombstone,
   recentTombstone,
   statusOfTombstone,
@@ -85,8 +85,7 @@ export function handleResultRequest(
       listLiveTombstones(runner).find((one) => one.token === token),
     );
   const tombstone = recentTombstone(runner);
-  if (tombstone !== undefined || findRememberedStart(runner) !== undefined)
-    return outcomeOfTombstone(runner, tombstone);
+  if (tombstone !== undefined || isOnlyRemembered(runner)) return outcomeOfTombstone(runner, tombstone);
   if (history.schedule !== undefined && !hasEnded(stored.summary))
     throw idTakenError(runner, 'is a schedule and has no result. Use the id of one of its runs');
   if (repliesIfNew === true && history.summary.state === 'new') return { state: 'new', sinceMs: 0 };
@@ -248,7 +247,7 @@ function rejectRetryOfEvictedKey(runner: Runner, request: MessageRequest): void 
  * @param hasReceipt - True if the deleted run accepted a message with the same deduplication key.
  */
 function isForDeletedRun(runner: Runner, request: MessageRequest, hasReceipt: boolean): boolean {
-  if (findRememberedStart(runner) !== undefined) return true;
+  if (isOnlyRemembered(runner)) return true;
   const { expiredMs, isErased = false } = listLiveTombstones(runner).at(-1) ?? {};
   // The previous run was removed abruptly, by `delete()` or because `keepMs` is 0. Senders may still believe
   // that the run exists. So treat every message that arrives within a minute of the deletion as meant for the

@@ -43,6 +43,11 @@ export function findRememberedStart({ journal: { history }, host }: Runner): Rem
     : undefined;
 }
 
+/** Returns true if the id's run has expired, but the id or the key of its batch is still taken. */
+export const isOnlyRemembered = (runner: Runner): boolean =>
+  findRememberedStart(runner) !== undefined ||
+  (runner.isInExpiredBatch && runner.journal.history.round === undefined);
+
 /**
  * Returns the tombstone of a run that was deleted within the last `ms` milliseconds, or the last minute. Returns
  * undefined if there is none, or if the id has a new run.
