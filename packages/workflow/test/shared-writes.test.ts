@@ -1,6 +1,6 @@
 // Tests that a run's requests share writes, and that a wave of calls is sent and recorded together.
 
-import { ask, durable, protocol } from '@actor/core';
+import { ask, durable, protocol, reliable } from '@actor/core';
 import { describe, expect, test } from 'vitest';
 import { workflow } from '../src/index.ts';
 import { jobOf, type JobRun, pay, Wallet, WalletWorld } from './wallet-world.ts';
@@ -88,6 +88,20 @@ describe('messages and asks', () => {
         await world.settle(Promise.all(sent));
         expect(((await world.settle(run.result())) as string[]).toSorted()).toEqual(ids(40).toSorted());
       }
+  });
+
+  test('a reliable tell through a plain ref arrives once, although it is repeated after a crash', async () => {
+    const world = new WalletWorld();
+    await world.settle((await world.boot(collect)).get('1').start('3'));
+    const send = (note: string) =>
+      world.settle(
+        reliable(world.cluster('a').entities(collect.protocol).get('1')).tell.note(note, { key: note }),
+      );
+    for (const note of ['a', 'b']) await send(note);
+    world.kill('a');
+    const run = (await world.boot(collect)).get('1');
+    for (const note of ['a', 'b', 'c']) await send(note);
+    expect(await world.settle(run.result())).toEqual(['a', 'b', 'c']);
   });
 
   test('large messages that the function consumes do not fill the inbox', async () => {

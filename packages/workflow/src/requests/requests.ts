@@ -36,7 +36,7 @@ import {
 export const replyLater: unique symbol = Symbol('later');
 export type ReplyLater = typeof replyLater;
 
-type MessageRequest = Omit<SendRequest, 'key'> & { readonly key?: string };
+type MessageRequest = Omit<SendRequest, 'key'> & { readonly key?: string | undefined };
 
 const inboxMax = 1_000;
 const inboxMaxBytes = 150_000;
