@@ -1,5 +1,6 @@
 // By default, an id that the caller has chosen stays taken for a week, although its run is deleted after a day.
 
+import { ask, protocol, type StandardSchema } from '@actor/core';
 import { expect, test } from 'vitest';
 import { workflow, type WorkflowsOptions } from '../src/index.ts';
 import { day, Job, World } from './world.ts';
@@ -175,4 +176,26 @@ test('the runs of a remembered batch reject result() and every message, until it
   const [id = ''] = await world.settle(later.startAll(['waits'], { key: 'news' }));
   await world.settle(later.get(id).tell.note('fresh'));
   expect(await world.settle(later.get(id).result())).toBe('fresh');
+});
+
+test.each(['event', 'event 1'])('a repeat of "%s" may differ in what the schema removes', async (first) => {
+  const validate = (value: unknown) => ({ value: String(value).split(' ', 1).join() });
+  const schema: StandardSchema<string> = { '~standard': { version: 1, vendor: 'test', validate } };
+  const { world, codeOf, skip } = await open();
+  world.kill('a');
+  const runs = await world.node(
+    'a',
+    workflow(protocol('job', { run: ask<string, void>(schema) }), async () => {}),
+  );
+  const start = (input: string) =>
+    runs
+      .get('7')
+      .start(input)
+      .then(({ started }) => started);
+  const startAll = (input: string) => runs.startAll([input], { key: 'news' });
+  await world.settle(Promise.all([start(first), startAll(first)]));
+  for (const days of [1, 1]) await skip(days);
+  expect(await world.settle(start('event 2'))).toBe(false);
+  expect(await world.settle(startAll('event 2'))).toEqual(['news/batch-0/0']);
+  for (const call of [start, startAll]) expect(await codeOf(call('other 1'))).toBe('WORKFLOW_ID_TAKEN');
 });

@@ -42,6 +42,8 @@ export interface Tombstone extends StartCall {
 /** All that remains of an expired run or batch whose id the caller has chosen. */
 export interface RememberedStart extends StartCall {
   readonly endedAs: Tombstone['state'];
+  /** A hash of the input after validation, if that has changed it. */
+  readonly checked?: string | undefined;
   /** The results of `hashUser` for the user who started the run, and for the key of its parent's step. */
   readonly user?: string | undefined;
   readonly parent?: string | undefined;

@@ -86,9 +86,12 @@ function rememberStart(history: History, untilMs: number, nowMs: number): StartC
   const { starts, summary, batch, parent } = history;
   const first = history.first ?? history.round;
   const held = liveTombstones(starts, nowMs).filter(({ holder }) => holder !== undefined);
+  const checked = hashInputs(batch?.inputs ?? [first?.input]);
+  const digest = starts?.current?.digest ?? checked;
   const current = {
     untilMs,
-    digest: starts?.current?.digest ?? hashInputs(batch?.inputs ?? [first?.input]),
+    digest,
+    ...(checked !== digest && { checked }),
     endedAs: summary.state === 'done' ? 'done' : 'cancelled',
     ...(first?.startedBy !== undefined && { user: hashUser(first.startedBy) }),
     ...(parent !== undefined && { parent: hashUser(parent.key) }),
