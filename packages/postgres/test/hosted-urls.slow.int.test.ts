@@ -149,6 +149,11 @@ describe.skipIf(!hasPostgres)('the URLs of hosting providers', () => {
     expect(await outcomeOf(open(`shop@DB${query}`))).toMatch(untrusted);
   });
 
+  test('PGSSLMODE=allow accepts a server without TLS', async () => {
+    vi.stubEnv('PGSSLMODE', 'allow');
+    expect(await outcomeOf(open('shop@PLAIN'))).toBe('plain');
+  });
+
   test('each new connection reads the CA file, and fails while it is unreadable', async () => {
     const path = expand('DIR/renewed.pem');
     writeFileSync(path, other.ca);

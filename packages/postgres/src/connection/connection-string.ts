@@ -146,7 +146,9 @@ function readTlsMode(parameters: ReadonlyMap<string, string>, lookup: Lookup): T
     (source('sslrootcert') ?? source('sslcert')) !== undefined || source('sslnegotiation') === 'direct'
       ? 'verify-full'
       : undefined;
-  const given = sslmode ?? impliedBy(inUrl) ?? inUrl('ssl') ?? lookup('sslmode') ?? impliedBy(lookup);
+  // `pg` ignores PGSSLMODE=allow, so a deployment may use it with a server that has no TLS.
+  const variable = lookup('sslmode') === 'allow' ? undefined : lookup('sslmode');
+  const given = sslmode ?? impliedBy(inUrl) ?? inUrl('ssl') ?? variable ?? impliedBy(lookup);
   return given === undefined ? 'optional' : (unverifiedModes[given] ?? 'verify-full');
 }
 
