@@ -95,15 +95,15 @@ describe.skipIf(!hasPostgres)('state conformance', () => {
   };
   // Nodes learn of an upgrade at different times, so a write can find either form of a row.
   let asked = 0;
-  const alternate = (): boolean => (asked += 1) % 7 < 4;
   describe.each([
-    ['index, in version 8', stateIndexSuite, () => false],
-    ['index', stateIndexSuite, () => true],
-    ['index, during an upgrade', stateIndexSuite, alternate],
-    ['queue', stateQueueSuite, () => true],
-    ['items', stateItemsSuite, () => true],
-    ['snapshot', stateSnapshotSuite, alternate],
-  ] as const)('%s', (_, suiteOf, isActive) => {
+    ['index, in version 8', stateIndexSuite, 0],
+    ['index', stateIndexSuite, 7],
+    ['index, during an upgrade', stateIndexSuite, 4],
+    ['queue', stateQueueSuite, 7],
+    ['items', stateItemsSuite, 7],
+    ['snapshot', stateSnapshotSuite, 4],
+  ] as const)('%s', (_, suiteOf, upgradedOfSeven) => {
+    const isActive = () => (asked += 1) % 7 < upgradedOfSeven;
     const cases = suiteOf(() => fixture(isActive)).filter(({ requires }) => requires !== 'bounded');
     for (const c of cases) test(c.name, () => c.run());
   });
