@@ -159,6 +159,21 @@ describe.skipIf(!hasPostgres)('reports', () => {
     expect(await sql(`${from} and id not in ('bob', 'eve', 'zoe')`)).toEqual([['ada']]);
   });
 
+  test('the state of a run is an error in both of its forms, and an entity may have an array', async () => {
+    await store('runs', {
+      'workflow-pages-job:shards': bytesOf('[4]'),
+      'job/old': bytesOf('[{"summary":{"state":"done"}}]'),
+      'job/new': bytesOf('[[24,86400000,11]]'),
+      'scores/ada': bytesOf('[[24,86400000,11]]'),
+    });
+    for (const id of ['old', 'new'])
+      await expect(
+        sql(`select state->>'summary' from runs.states('job') where id = '${id}'`),
+      ).rejects.toThrow(new RegExp(`"job/${id}" is a workflow run.*entity_index`));
+    expect(await sql(`select count(*)::int from runs.states('job')`)).toEqual([[2]]);
+    expect(await sql(`select state->>0 from runs.states('scores')`)).toEqual([['24']]);
+  });
+
   test('deleted entities are left out, and the rows of earlier releases are read', async () => {
     const tombstone = '[{"$undefined":true},"$deleted","key \\u0000"]';
     await store('old', {

@@ -17,7 +17,7 @@ const noStateSql = `'[{"$undefined":true}'`;
  * `$since N` is also valid for the versions from N, because the later steps only added fields.
  */
 const stateOfSql = `
-  create or replace function state_of(key text, events bigint, stored bigint, state json, content bytea, versions integer[])
+  create or replace function state_of(key text, events bigint, stored bigint, state json, content bytea, versions integer[], is_run boolean)
   returns json language plpgsql stable set search_path from current as $$
   declare
     entry json := readable(state, content);
@@ -26,6 +26,8 @@ const stateOfSql = `
   begin
     if key is null then
       raise 'An earlier release stored a state without its id, so it may belong to this entity type. Send that entity any message, or add "where id is not null".';
+    elsif is_run then
+      raise '"%" is a workflow run, whose state has an internal format. Read its fields from the view entity_index.', key;
     elsif events > 0 then
       raise 'The state of "%" includes events, which only the application can apply. %', key, use_index;
     elsif entry is null then
@@ -36,6 +38,9 @@ const stateOfSql = `
     return entry->0;
   end $$;`;
 
+/** The state of a run has an internal format. A type is a workflow if its history pages have a shard count. */
+const isWorkflowSql = `cluster in (select cluster from %1$I.entity where key = 'workflow-pages-' || entity_type || ':shards')`;
+
 /**
  * The function `states` has no search path of its own, because the planner could then not inline it, and would read
  * every state before it applies the query's conditions. `format` qualifies the names instead.
@@ -45,9 +50,9 @@ const statesSql = `
     create or replace function states(entity_type text, variadic versions integer[] default '{1}')
     returns table (cluster text, id text, version integer, state json) language sql stable as $head$ || quote_literal(format($body$
       select cluster, substr(key, length(entity_type) + 2), (select max(listed) from unnest(versions) as listed where listed <= stored),
-        case when key is not null and events = 0 and stored = any (versions) and strpos(state::text, chr(92) || 'u') = 0 then state->0
-          else %1$I.state_of(key, events, stored, state, content, versions) end
-      from (select *, ${storedVersionSql} as stored from %1$I.entity) as entity
+        case when key is not null and not is_run and events = 0 and stored = any (versions) and strpos(state::text, chr(92) || 'u') = 0 then state->0
+          else %1$I.state_of(key, events, stored, state, content, versions, is_run) end
+      from (select *, ${storedVersionSql} as stored, ${isWorkflowSql} as is_run from %1$I.entity) as entity
       where (key is null or starts_with(key, entity_type || '/')) and mark <> 4 * version and (events > 0 or coalesce(
         position(${noStateSql} in substring(content for 30)) not in (1, 11), not starts_with(state::text, ${noStateSql})
       ))
