@@ -96,3 +96,60 @@ test.each([
   expect(JSON.stringify(compactHistory[kind].encode(value))).toBe(text);
   expect(compactHistory[kind].decode(JSON.parse(text))).toEqual(value);
 });
+
+/** Returns fields whose values are their names, or times if the names end in "Ms". */
+const named = (names: string): object =>
+  Object.fromEntries(names.split(' ').map((name, at) => [name, name.endsWith('Ms') ? atMs + at : name]));
+const each = (name: string, choices: string): object[] => choices.split(' ').map((one) => ({ [name]: one }));
+
+test('every field and every choice has a fixed place', () => {
+  const fullRound = named('input startedBy number token beganMs trace label deadlineAtMs scheduledMs');
+  const fullEntry = named(
+    'nth value tookMs name atMs version payloadHash receiverHash dueMs child tries sentBy readHash',
+  );
+  const start = named('askedAt process version child payloadHash firstAttemptMs windowStartMs');
+  const calls = [named('outcome id payloadHash receiverHash nth')];
+  const fullWait = {
+    ...named('tries limit turn dueMs setMs error'),
+    start: { ...start, hasAllReplies: true },
+    calls,
+  };
+  const tombstone = named('result user expiredMs digest key untilMs holder token atMs');
+  const state = {
+    ...named('wakeMs deleteMs sinceMs bytes wakes'),
+    waits: { id: fullWait },
+    summary: named('result step dueMs limit turn error'),
+    inbox: [named('value sentBy name key atMs')],
+    receipts: [{ ...named('untilMs name key atMs digest user token'), isOpen: true }, { isReplayed: true }],
+    entries: [
+      ...each('kind', 'step strict call sleep until child result undo'),
+      ...each('is', 'done began failed'),
+    ],
+    spares: [{ ...fullEntry, message: named('name key') }],
+    starts: {
+      current: named('digest key untilMs holder user parent'),
+      tombstones: [{ ...tombstone, isErased: true }, ...each('state', 'done cancelled')],
+    },
+    round: fullRound,
+    first: named('token'),
+    parent: named('workflow id key onEnd'),
+    isUntold: true,
+  };
+  const summaries = each('state', 'running done new waiting sleeping queued cancelled stuck scheduled');
+  const changes = [
+    ...each('is', 'entry wait summary times message answer woke round starts'),
+    ...summaries.map((summary) => ({ summary })),
+    ...each('endedAs', 'done cancelled').map((current) => ({ starts: { current } })),
+    { ...named('step atMs wakeMs deleteMs'), isKeyed: false, isUntold: true },
+    { isAsk: false },
+  ];
+  const stored = [compactHistory.state.encode(state), compactHistory.event.encode(changes)];
+  expect(stored.map((form) => JSON.stringify(form))).toEqual([
+    '[819676,1,"id",378,753,"askedAt","process","version","child","payloadHash",-3,-2,1,17,"outcome","id","payloadHash","receiverHash","nth","tries","limit","turn",-5,-4,"error",-8,-7,1859,"result","step",-6,"limit","turn","error",-6,"bytes",1,2,"value","sentBy","name","key",-4,2,568,454,-8,"name","key",-5,"digest","user","token",11,11230,6046,862,16366,16318,16270,16222,16174,16126,16078,16030,2,153,"digest","key",-6,"holder","user","parent",3,2608,2607,464,"result","user",-6,"digest","key",-3,"holder","token",0,726,"input","startedBy","number","token",-4,"trace","label",-1,0,8,"workflow","id","key","onEnd","wakes",33,"token",1,5305363,"nth","value",1800000000002,"name",-4,"version","payloadHash","receiverHash",0,0,"name","key","child","tries","sentBy","readHash",1800000000008]',
+    '[22,16906,57584,"step",-2,-1,0,405514,0,38,405514,0,22,98,8,98,7,98,6,98,5,98,4,98,3,98,2,98,1,98,0,8,7,6,5,4,3,2,1,0,1800000000003]',
+  ]);
+  expect([compactHistory.state.decode(stored[0]), compactHistory.event.decode(stored[1])]).toEqual([
+    state,
+    changes,
+  ]);
+});
