@@ -22,9 +22,15 @@ export interface ExportSample {
 
 /** The fields that the sample depends on. The import validates them later. */
 interface Fields {
-  readonly state?: { readonly version?: number };
+  readonly state?: { readonly version?: number; readonly value?: unknown };
   readonly events?: readonly Fields['state'][];
   readonly reminders?: { readonly value?: readonly { name: string }[] };
+}
+
+/** The state of a run, or one of its changes. */
+interface RunPart {
+  readonly summary?: { readonly state?: string };
+  readonly parent?: { readonly id?: string; readonly onEnd?: { readonly type?: string } };
 }
 
 /** Even a tiny entity takes time and memory. */
@@ -37,7 +43,9 @@ export async function readSample(file: string, maxBytes: number, findings: Findi
   let header!: ExportHeader;
   const onWarning = (warning: string): void => findings.skip(`data that the export lacks. ${warning}`);
   const all = readRecords(createReadStream(file), (found) => (header = found), onWarning);
-  for await (const { last, group, bytes } of readEntities(all)) {
+  let hasAwaitedRuns = false;
+  for await (const { last, group, bytes, awaitedBy } of readEntities(all)) {
+    hasAwaitedRuns ||= awaitedBy !== undefined;
     receivers.add(last.receiver);
     if (group !== undefined)
       groups.set(group, { bytes: bytes + (groups.get(group)?.bytes ?? 0), share: 1, credit: 0 });
@@ -56,18 +64,27 @@ export async function readSample(file: string, maxBytes: number, findings: Findi
     leftBytes -= group.share * group.bytes;
   }
   const isSampled = [...groups.values()].some(({ share }) => share < 1);
-  const sample = { header, createdMs, entities: [] as ExportedEntity[], records: [] as FileRecord[] };
-  for await (const { last, records, entity, group = '', bytes } of readEntities(
-    readRecords(createReadStream(file)),
-  )) {
-    const quota = groups.get(group);
-    let isKept = !isSampled || !['reply', 'remembered', 'deleted-keys'].includes(last.record);
-    if (quota !== undefined) {
-      isKept = quota.credit >= 0 || receivers.has(`${last.type}/${last.id}`);
-      quota.credit += bytes * (quota.share - Number(isKept));
-      if (!isKept)
-        findings.skip(`entities of ${group} outside the sample, which look new to their callers`, 1);
+  async function* select() {
+    for (const group of groups.values()) group.credit = 0;
+    for await (const one of readEntities(readRecords(createReadStream(file)))) {
+      const { last, group = '', bytes } = one;
+      const quota = groups.get(group);
+      let isKept = !isSampled || !['reply', 'remembered', 'deleted-keys'].includes(last.record);
+      if (quota !== undefined) {
+        isKept = quota.credit >= 0 || receivers.has(`${last.type}/${last.id}`);
+        quota.credit += bytes * (quota.share - Number(isKept));
+      }
+      yield { ...one, isKept };
     }
+  }
+  // A run sends its end to the entity that has started it, and a chat's run can't be replayed without its chat.
+  if (isSampled && hasAwaitedRuns)
+    for await (const { isKept, awaitedBy } of select()) if (isKept) receivers.add(awaitedBy);
+
+  const sample = { header, createdMs, entities: [] as ExportedEntity[], records: [] as FileRecord[] };
+  for await (const { last, records, entity, group, isKept } of select()) {
+    if (!isKept && group !== undefined)
+      findings.skip(`entities of ${group} outside the sample, which look new to their callers`, 1);
     if (last.receiver === '$dead') findings.skip('dead letters that the export already had', 1);
     else if (isKept) for (const record of records) sample.records.push(record);
     if (isKept && entity !== undefined) sample.entities.push(entity);
@@ -94,9 +111,19 @@ function describeEntity({ type, id = '', text }: FileRecord) {
   const { state, events, reminders } = JSON.parse(text) as Fields;
   const first = state ?? events?.[0];
   const version = first && (first.version ?? 1);
-  const isExpiring = [reminders?.value].flat().some((one) => one?.name === '');
-  // An ended run has an expiry time, so the ended runs don't crowd out the open ones.
+  const parts = [state, events].flat().flatMap((part) => part?.value) as (RunPart | null | undefined)[];
+  const runState = parts.findLast((part) => part?.summary !== undefined)?.summary?.state;
+  // Ended runs are a group of their own, so they don't crowd out the open ones.
+  const isExpiring =
+    runState === 'done' ||
+    runState === 'cancelled' ||
+    [reminders?.value].flat().some((one) => one?.name === '');
   const group = `${type} (version ${version ?? 1}${isExpiring ? ', expiring' : ''})`;
-  // Pages are never sampled, because a run can't be replayed without its own.
-  return { entity: { type, id, version }, group: type.startsWith('workflow-pages-') ? undefined : group };
+  const parent = parts.findLast((part) => part?.parent?.onEnd !== undefined)?.parent;
+  return {
+    entity: { type, id, version },
+    // Pages are never sampled, because a run can't be replayed without its own.
+    group: type.startsWith('workflow-pages-') ? undefined : group,
+    awaitedBy: parent && `${parent.onEnd?.type}/${parent.id}`,
+  };
 }
