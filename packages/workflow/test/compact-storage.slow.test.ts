@@ -111,3 +111,28 @@ test('the ids of enqueue and startAll ascend with time', async () => {
     expect([jobs, batches]).toEqual([jobs.toSorted(), batches.toSorted()]);
   }
 });
+
+test('a loaded run counts about as much towards entitiesMaxBytes in both forms', async () => {
+  const world = new World({ hasRaft: true });
+  world.entitiesMaxBytes = 1e9;
+  const long = workflow(Job, async (run) => {
+    for (const _ of ids(100)) await run.step('work', () => 1);
+    await run.until('note');
+  });
+  const runs = await world.node('a', long);
+  const used = () =>
+    world
+      .cluster('a')
+      .inspect()
+      .capacity!.find(({ limit }) => limit === 'entitiesMaxBytes')!.used;
+  const costOf = async (id: string): Promise<number> => {
+    const before = used();
+    await world.settle(runs.get(id).start(''));
+    await world.pass(2_000);
+    return used() - before;
+  };
+  const previous = await costOf('before');
+  await world.settle(world.cluster('a').upgrade());
+  await world.pass(120_000);
+  expect((await costOf('after')) / previous).toBeCloseTo(1, 0);
+});

@@ -214,7 +214,8 @@ export class EntityHost implements LocalEntities, ActivationHost {
   }
 
   onStateResized(activation: Activation, storedBytes: number): void {
-    this.#options.memoryLimit?.resize(activation, estimateEntityBytes(storedBytes));
+    const { memoryLimit, typeStore } = this.#options;
+    memoryLimit?.resize(activation, estimateEntityBytes(typeStore?.expandedBytesOf(storedBytes)));
   }
 
   createMail(activation: Activation, state: EntityState): EntityMail {
