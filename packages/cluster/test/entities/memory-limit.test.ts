@@ -236,10 +236,10 @@ async function openBusy(count: number) {
 
 test('calls wait while busy entities fill the limit, and all are handled afterwards', async () => {
   const { running, calls, finish, settle, simulation } = await openBusy(500);
-  // Fifteen reach the limit, and four more may exceed it each second.
-  expect(running.size).toBe(19);
+  // Fifteen reach the limit, and a megabyte of them may exceed it each second.
+  expect(running.size).toBe(15 + 166);
   await simulation.advance(1_000);
-  expect(running.size).toBe(23);
+  expect(running.size).toBe(15 + 2 * 166);
   finish();
   await simulation.advance(3_000);
   expect(running.size).toBe(500);
@@ -254,7 +254,7 @@ test('a call that finds no memory in time, or too many waiting entities, is told
     message: expect.stringContaining('entitiesMaxBytes'),
   };
   expect(await settle(call('late', 300))).toMatchObject(error);
-  for (let at = 0; at < 50; at += 1) void call(`more${at}`);
+  for (let at = 0; at < 200; at += 1) void call(`more${at}`);
   let result: unknown;
   void call('excess').then((value) => (result = value));
   await simulation.advance(10);

@@ -1,6 +1,6 @@
 // Holds the entities of a node whose states are loaded, until the memory limit has room for them to start.
 //
-// A few entities at a time may start without room, because those that hold the memory may be waiting for them in ways
+// Some entities at a time may start without room, because those that hold the memory may be waiting for them in ways
 // that no request shows.
 
 import type { Runtime, Timer } from '@actor/core';
@@ -15,14 +15,19 @@ export interface StartQueueOptions<E> {
   readonly stepBytes: number;
 }
 
-/** How many entities may start above the limit. Each keeps its place until it is removed, or for `overdraftMs`. */
+/**
+ * How many entities may start above the limit. Small ones may be more, up to `smallOverdraftsMaxBytes` together. Each
+ * keeps its place until it is removed, or for `overdraftMs`.
+ */
 const overdraftsMax = 4;
+const smallOverdraftsMaxBytes = 1_000_000;
 const overdraftMs = 1_000;
 
 export class StartQueue<E> {
   readonly #options: StartQueueOptions<E>;
   readonly #waiting = new Map<E, { readonly bytes: number; readonly start: () => void }>();
-  readonly #overdrafts = new Map<E, Timer>();
+  readonly #overdrafts = new Map<E, { readonly bytes: number; readonly timer: Timer }>();
+  #overdraftBytes = 0;
   #bytesInStep = 0;
 
   constructor(options: StartQueueOptions<E>) {
@@ -64,11 +69,11 @@ export class StartQueue<E> {
       const left = room();
       if (left === 'none' || this.#bytesInStep > stepBytes) return;
       if (left === 'overdraft' && !this.#overdrafts.has(entity)) {
-        if (this.#overdrafts.size === overdraftsMax) return;
-        this.#overdrafts.set(
-          entity,
-          runtime.after(overdraftMs, () => this.#endOverdraft(entity)),
-        );
+        const isSmall = this.#overdraftBytes + bytes <= smallOverdraftsMaxBytes;
+        if (this.#overdrafts.size >= overdraftsMax && !isSmall) return;
+        const timer = runtime.after(overdraftMs, () => this.#endOverdraft(entity));
+        this.#overdrafts.set(entity, { bytes, timer });
+        this.#overdraftBytes += bytes;
       }
       this.expedite(entity);
       this.#bytesInStep += bytes;
@@ -77,11 +82,13 @@ export class StartQueue<E> {
   }
 
   stop(): void {
-    for (const timer of this.#overdrafts.values()) timer.cancel();
+    for (const { timer } of this.#overdrafts.values()) timer.cancel();
   }
 
   #endOverdraft(entity: E): void {
-    this.#overdrafts.get(entity)?.cancel();
+    const overdraft = this.#overdrafts.get(entity);
+    overdraft?.timer.cancel();
+    this.#overdraftBytes -= overdraft?.bytes ?? 0;
     this.#overdrafts.delete(entity);
     this.advance();
   }
