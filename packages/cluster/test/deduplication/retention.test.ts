@@ -118,6 +118,13 @@ describe.each([8, 9] as const)('at cluster version %d', (version) => {
     ]);
   });
 
+  test("a tell is a repeat if only one of its copies has a fingerprint, as with the previous release's gateway", async () => {
+    const { note, total } = await open(version);
+    const [a, b] = [withPayloadFingerprint('a', 'one'), withPayloadFingerprint('b', 'one')];
+    for (const key of ['a', a, b, 'b']) expect(await note(key)).toBeUndefined();
+    expect(await total()).toBe(2);
+  });
+
   test('a deletion erases the replies, and their keys last for the week', async () => {
     const { add, note, tills, settle, skip, total, items } = await open(version);
     await add('small', 20);

@@ -10,6 +10,7 @@
 
 import { ActorError, type Runtime } from '@actor/core';
 import {
+  isOfReliableAsk,
   type ReplyLookup,
   type ReplyRequest,
   shortHash,
@@ -121,7 +122,7 @@ export class StoredReplies {
   /** @throws if the payload is not plain data, or the stored reply can't be decoded. */
   find(
     receipt: string,
-    { payload, subject }: ReplyRequest,
+    { payload, fingerprint, subject }: ReplyRequest,
     upcoming: (max: number) => readonly string[],
     entityId: string,
   ): ReplyLookup {
@@ -137,7 +138,9 @@ export class StoredReplies {
         ));
     if (found instanceof Promise) return found;
     if (found instanceof ActorError) throw found;
-    const request = hashRequest(payload);
+    // The previous release passes on no fingerprint of a tell, so a tell's hash starts with a letter for what it covers.
+    const source = isOfReliableAsk(receipt) ? '' : fingerprint === undefined ? 'P' : 'F';
+    const request = source + hashRequest(fingerprint ?? payload);
     const user = subject === undefined ? '' : shortHash(JSON.stringify([subject]));
     if (found === false) return void (this.#newAsk = { receipt, hash, request, user });
     const record = found
@@ -146,6 +149,7 @@ export class StoredReplies {
     if (record.request === erasedRequest) return 'no-reply';
     // The key is not scoped to the user. Two clerks who repeat one refund would otherwise pay it twice.
     if (!isSameHash(user, record.user ?? user)) return 'other-user';
+    if (!record.request.startsWith(source)) return 'no-reply';
     if (!isSameHash(request, record.request)) return 'other-payload';
     if (record.isKeyOnly === true) return 'no-reply';
     if (record.refusal === undefined) return { value: record.value };
