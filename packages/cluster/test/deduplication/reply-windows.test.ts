@@ -76,6 +76,21 @@ test('the entities of a type share one cleanup for each window, and a key with i
   expect([(await items()).length, await cleanups()]).toEqual([1, 0]);
 });
 
+test('a window that leaves the directory is removed, although its own cleanup is late', async () => {
+  const { simulation, start, store, items } = open();
+  const { draw, upgrade } = await start('a', 60_000);
+  await upgrade();
+  const heads = store.queue.heads.bind(store.queue);
+  vi.spyOn(store.queue, 'heads').mockImplementation(async (...all) =>
+    (await heads(...all)).filter(({ receiver }) => receiver.startsWith('$cleanup/0.')),
+  );
+  await simulation.settle(draw('x', 'old'));
+  await simulation.advance(100_000);
+  await simulation.settle(draw('y', 'new'));
+  await simulation.advance(20_000);
+  expect((await items()).filter(({ name }) => isCompactName(name))).toHaveLength(1);
+});
+
 test('a node finds the replies that other nodes have stored with other options', async () => {
   const { simulation, start, runs } = open();
   const first = await start('a', hourMs);

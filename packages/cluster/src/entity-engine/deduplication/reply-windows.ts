@@ -149,15 +149,15 @@ export class ReplyWindows {
         const stored = await this.#readDirectory(items);
         if (stored.includes(dueMs)) return;
         const listed = [...stored.filter((other) => other > expiredMs), dueMs].sort((a, b) => a - b);
-        // The cleanup includes the earlier windows, and so removes what a late write has left in them.
-        const cleanup = cleanupMessage(
-          { ...this.range, to: this.nameOf(dueMs + 1_000, '', '') },
-          runtime,
-          dueMs,
-        );
+        // A cleanup includes the earlier windows, and so removes what a late write has left in them.
+        const rangeUpTo = (ms: number): ItemRange => ({ ...this.range, to: this.nameOf(ms + 1_000, '', '') });
+        const send = [cleanupMessage(rangeUpTo(dueMs), runtime, dueMs)];
+        // A deletion erases only listed windows, so a dropped one must not wait for a node whose clock is behind.
+        const dropped = stored.findLast((other) => other <= expiredMs);
+        if (dropped !== undefined) send.push(cleanupMessage(rangeUpTo(dropped), runtime));
         const directory = { name: this.#directoryName, value: Buffer.from(JSON.stringify(listed)) };
         await writer.save(format.encodePayload(newMessageId(runtime)), {
-          changes: { send: [cleanup], consume: [], items: [directory] },
+          changes: { send, consume: [], items: [directory] },
           // A deletion with a reply waits for this write.
           usesReserve: true,
         });
