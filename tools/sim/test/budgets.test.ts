@@ -170,7 +170,8 @@ const budgets = {
   'a keyed ask to a new entity': {
     operate: (nth) => reliable(wallets.get(`user-${nth}`)).ask.topUp(1, { key: `key-${nth}` }),
     writes: 1,
-    reads: 2,
+    // The state, and the key in both layouts of replies.
+    reads: 3,
     indexEntries: 0,
     reminderChanges: 0,
     logBytes: 1_670,
@@ -181,15 +182,15 @@ const budgets = {
     reads: 0,
     indexEntries: 0,
     reminderChanges: 0,
-    logBytes: 980,
+    logBytes: 810,
   },
 } satisfies Record<string, typeof nothing & { operate: (nth: number) => Promise<unknown> }>;
 
 test.each(Object.entries(budgets))(
   '%s costs what its budget says',
   async (_, { operate, logBytes, ...counts }) => {
-    // The first operation also loads the entities that stay, and starts what they use.
-    for (const nth of [1, 2]) {
+    // The first operations also load the entities that stay, and fill their filters of keys.
+    for (const nth of [0, 1, 2]) {
       cost = { ...nothing };
       await simulation.settle<unknown>(operate(nth));
       await simulation.advance(200);
@@ -202,7 +203,7 @@ test.each(Object.entries(budgets))(
 
 test.each([
   ["the tutorial's hold and purchase", { hashes: 21, timers: 17, promises: 975 }],
-  ['a keyed ask to a new entity', { hashes: 5, timers: 5, promises: 232 }],
+  ['a keyed ask to a new entity', { hashes: 5, timers: 6, promises: 232 }],
   ['a keyed ask to an active entity', { hashes: 3, timers: 2, promises: 91 }],
 ] as const)('%s takes %o', async (name, { hashes, timers, promises }) => {
   const stopCounting = promiseHooks.onInit(() => (work.promises += 1));
