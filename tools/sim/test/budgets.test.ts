@@ -174,7 +174,7 @@ const budgets = {
     reads: 3,
     indexEntries: 0,
     reminderChanges: 0,
-    logBytes: 1_670,
+    logBytes: 830,
   },
   'a keyed ask to an active entity': {
     operate: (nth) => reliable(wallets.get('bob')).ask.topUp(1, { key: `key-${nth}` }),
@@ -202,8 +202,8 @@ test.each(Object.entries(budgets))(
 );
 
 test.each([
-  ["the tutorial's hold and purchase", { hashes: 21, timers: 17, promises: 975 }],
-  ['a keyed ask to a new entity', { hashes: 5, timers: 6, promises: 232 }],
+  ["the tutorial's hold and purchase", { hashes: 17, timers: 17, promises: 975 }],
+  ['a keyed ask to a new entity', { hashes: 5, timers: 6, promises: 250 }],
   ['a keyed ask to an active entity', { hashes: 3, timers: 2, promises: 91 }],
 ] as const)('%s takes %o', async (name, { hashes, timers, promises }) => {
   const stopCounting = promiseHooks.onInit(() => (work.promises += 1));
