@@ -39,6 +39,7 @@ interface Known extends Request {
   readonly sentMs: number;
   readonly outcome: string;
   readonly runs: number;
+  /** The deletions of the entity that had ended before the call. Any other may have erased its reply. */
   readonly deletions: number;
 }
 
@@ -53,8 +54,7 @@ class Weeks {
   readonly #store: StateStoreFactory;
   readonly #nodes = new Map<string, ReturnType<Weeks['createNode']>>();
   readonly #runs = new Map<string, number>();
-  /** The deletions that have begun, by entity. */
-  readonly #deletions = new Map<string, number>();
+  readonly #deletions = new Map(ids.map((id) => [id, { begun: 0, ended: 0 }]));
   #known: Known[] = [];
   #skippedMs = 0;
   #keyCount = 0;
@@ -114,15 +114,17 @@ class Weeks {
   }
 
   async delete(via: string, id: string): Promise<void> {
-    this.#countDeletion(id);
-    await this.#nodes
-      .get(via)
-      ?.tills.delete(id)
-      .finally(() => this.#countDeletion(id));
+    const { tills } = this.#nodes.get(via) ?? expect.unreachable();
+    await this.#asDeletion(id, tills.delete(id));
   }
 
-  #countDeletion(id: string): void {
-    this.#deletions.set(id, (this.#deletions.get(id) ?? 0) + 1);
+  #asDeletion<T>(id: string, call: Promise<T>): Promise<T> {
+    this.#deletionsOf(id).begun += 1;
+    return call.finally(() => (this.#deletionsOf(id).ended += 1));
+  }
+
+  #deletionsOf(id: string): { begun: number; ended: number } {
+    return this.#deletions.get(id) ?? expect.unreachable();
   }
 
   async #send(via: string, id: string, request: Request): Promise<string> {
@@ -139,12 +141,11 @@ class Weeks {
 
   async call(via: string, id: string, kind: Kind): Promise<void> {
     const request = { key: `key ${(this.#keyCount += 1)}`, kind };
-    const [sentMs, deletions] = [this.#skippedMs, this.#deletions.get(id) ?? 0];
-    if (kind === 'closes') this.#countDeletion(id);
-    const outcome = await this.#send(via, id, request);
-    if (kind === 'closes') this.#countDeletion(id);
+    const [sentMs, deletions] = [this.#skippedMs, this.#deletionsOf(id).ended];
+    const sent = this.#send(via, id, request);
+    const outcome = await (kind === 'closes' ? this.#asDeletion(id, sent) : sent);
     // A deletion may erase the reply before a retry gets it.
-    const mayBeErased = deletions !== (this.#deletions.get(id) ?? 0);
+    const mayBeErased = deletions !== this.#deletionsOf(id).begun;
     expect(outcome).toMatch(mayBeErased ? /secret|told|ACTOR_REPLY_EXPIRED/ : /secret|told/);
     this.#known.push({ ...request, id, sentMs, outcome, deletions, runs: this.#runs.get(request.key) ?? 0 });
   }
@@ -166,7 +167,7 @@ class Weeks {
     const outcome = await this.#send(via, id, { key, kind, ...(isChanged && { isChanged }) });
     const ageMs = this.#skippedMs - sentMs;
     const allowed = [isChanged ? 'ACTOR_KEY_REUSED' : first.outcome];
-    if (first.deletions !== (this.#deletions.get(id) ?? 0))
+    if (first.deletions !== this.#deletionsOf(id).begun)
       allowed.push(kind === 'tell' ? 'told' : 'ACTOR_REPLY_EXPIRED');
     if (kind !== 'tell' && ageMs > 0.9 * dayMs && !isChanged) allowed.push('ACTOR_REPLY_EXPIRED');
     const what = `${JSON.stringify(first)} after ${ageMs / dayMs} days`;
