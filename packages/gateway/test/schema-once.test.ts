@@ -217,7 +217,7 @@ test.each(['a', 'b'])(
     const spawn = (world: World): ActorRef => {
       world.node('b').entities(Board);
       const boards = world.node('a').entities(board, { store: memoryStateStore(), stateLoss: 'accepted' });
-      return boards.get('x') as ActorRef;
+      return boards.get('x');
     };
     const { world, client } = await exposing(Board, spawn, gateway);
     await world.pass(5_000);

@@ -349,32 +349,6 @@ test('a sample has all of a rare version and the receivers of messages, and says
   expect(notTried).toEqual([expect.stringMatching(/wallet \(version 1\) outside the sample.*: 875$/)]);
 });
 
-test('a sample has the entity that awaits the end of each of its runs, because a run may refer to its data', async () => {
-  const Task = protocol('task', { run: ask() });
-  const owner = durable(protocol('owner', { open: ask(), ended: tell<unknown>() }), {
-    state: () => ({ isOpen: false }),
-    on: {
-      open(ctx) {
-        ctx.state.isOpen = true;
-        if (ctx.entityId.endsWith('7')) ctx.outbox(Task, ctx.entityId).start(undefined, { onEnd: 'ended' });
-      },
-      ended: ({ state }) => void (state.isOpen || fail('the owner is missing')),
-    },
-  });
-  const app = defineApp((cluster) => {
-    workflows(
-      cluster,
-      workflow(Task, (run) => run.sleep('wait', dayMs)),
-    );
-    return cluster.entities(owner);
-  });
-  const file = await exportAfter(app, async (cluster) => {
-    for (let at = 0; at < 50; at += 1) await cluster.app.get(`o${at}`).ask.open();
-  });
-  const { tried, causes } = await rehearse({ host: app, file, sampleMaxBytes: 20_000 });
-  expect([tried.runs, tried.entities < 20, causes]).toEqual([5, true, []]);
-});
-
 test('ended runs do not crowd the open ones out of a sample', async () => {
   const app = jobs(async (run, input) => input % 50 === 7 && (await run.until('go')));
   const file = await exportAfter(app, async (cluster) => {

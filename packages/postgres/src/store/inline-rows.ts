@@ -86,7 +86,7 @@ export function decodeInlineRow([parts, key, fields, places]: StoredInlineRow): 
   const lists = namesIn(parts, 'l');
   return {
     fields: nameFields(namesIn(parts, 'f'), JSON.parse(fields) as LosslessFields),
-    places: Object.fromEntries(sortKeys.map((sortKey, at) => [lists[at], sortKey])),
+    places: Object.fromEntries(sortKeys.map((sortKey, at) => [lists[at] ?? '', sortKey])),
   };
 }
 

@@ -18,7 +18,7 @@ export const separateRunId = (key: string, index: number): string => `${key}/run
  * Returns a unique token that sorts by its time, so that a store's index of ids grows at its end. It has 80 random bits or
  * more. The previous release recognizes the id of a job only in the long form.
  */
-export function newAscendingToken(runtime: Runtime, isShort = true): string {
+function newAscendingToken(runtime: Runtime, isShort = true): string {
   const [radix, timeDigits, randomDigits] = isShort ? [32, 9, 16] : [16, 11, 21];
   const time = Math.max(0, Math.floor(runtime.wallMs())).toString(radix).padStart(timeDigits, '0');
   const random = Array.from(runtime.randomBytes(randomDigits), (byte) => (byte % radix).toString(radix));

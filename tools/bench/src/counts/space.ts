@@ -62,6 +62,12 @@ interface Probe {
   readonly readBytes: () => Promise<number>;
 }
 
+async function readAll(probes: readonly Probe[]): Promise<number[]> {
+  const sizes = [];
+  for (const { readBytes } of probes) sizes.push(await readBytes());
+  return sizes;
+}
+
 /** Returns the bytes that each of `count` calls has left at each age. Each call and store has its own node. */
 export async function measureSpace(dir: string, count: number) {
   await using database = await Database.start(dir);
@@ -110,11 +116,6 @@ export async function measureSpace(dir: string, count: number) {
       stores.map((store, storeAt) => startProbe(call, store, `node_${at}_${storeAt}`)),
     ),
   );
-  async function readAll(): Promise<number[]> {
-    const sizes = [];
-    for (const { readBytes } of probes) sizes.push(await readBytes());
-    return sizes;
-  }
 
   /** Reads the sizes once they have stopped shrinking. */
   async function readAfterCleanup(): Promise<number[]> {
@@ -123,13 +124,13 @@ export async function measureSpace(dir: string, count: number) {
       await pollUntil('the nodes to be ready', () => probes.every(({ isReady }) => isReady()));
       skip(120_000);
       await untilQuiet(() => sent.statements + raftWrites, 2_000, 100);
-      const sizes = await readAll();
+      const sizes = await readAll(probes);
       if (sizes.every((bytes, at) => bytes >= (earlier[at] ?? Infinity) - count)) return sizes;
       earlier = sizes;
     }
   }
 
-  const before = await readAll();
+  const before = await readAll(probes);
   const atFirst = [];
   for (const { run, readBytes } of probes) atFirst.push(await run().then(readBytes));
   const readings = [atFirst];

@@ -18,7 +18,7 @@ export interface EngineContext extends ChannelContext {
   readonly ownerships: OwnershipSelector;
   readonly handshakes: Handshakes;
   /** The committed version of the cluster, which stays at the previous release's without a consensus. */
-  readonly clusterVersion: { isActive(version: number): boolean };
+  readonly clusterVersion: { readonly isActive: (version: number) => boolean };
   readonly members: () => readonly Member[];
   /** Returns the ids of the other nodes in the cluster. */
   readonly peers: () => readonly NodeId[];
