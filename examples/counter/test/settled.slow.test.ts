@@ -13,9 +13,9 @@ import { isSettled, stateOf } from '../src/settled.ts';
 const names = ['node-1', 'node-2', 'node-3'];
 
 async function startCluster() {
-  const simulation = new Simulation({ seed: 4 });
+  const simulation = new Simulation({ seed: 8 });
   const fabric = memoryFabric();
-  const network = new FaultNetwork({ seed: 4, conditions: { delayMeanMs: 10 } });
+  const network = new FaultNetwork({ seed: 8, conditions: { delayMeanMs: 10 } });
   const nodes = names.map((name) => {
     const cluster = new ClusterManager({
       clusterName: 'counter-demo',

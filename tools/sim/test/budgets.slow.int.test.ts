@@ -98,7 +98,8 @@ test.skipIf(!hasPostgres)('a purchase and a keyed ask take the SQL statements of
       const holdId = await withHeaders(shows.get('gala'), { subject }).ask.hold([nth]);
       expect(await purchases.get(`order-${nth}`).run({ showId: 'gala', holdId }, { subject })).toBe('sold');
     }),
+    // The load, the key in both layouts of replies, and the write.
     keyedAskToNewEntity: await countStatements((nth) => topUp(`user-${nth}`, nth)),
     keyedAskToActiveEntity: await countStatements((nth) => topUp(subject, nth)),
-  }).toEqual({ holdAndPurchase: 11, keyedAskToNewEntity: 3, keyedAskToActiveEntity: 1 });
+  }).toEqual({ holdAndPurchase: 11, keyedAskToNewEntity: 4, keyedAskToActiveEntity: 1 });
 });

@@ -178,7 +178,11 @@ test('in a full store, reminders wait and refuse changes, and those of a deleted
   const limit = failAfter(30, full);
   await start();
   await advance(11 * minute);
-  expect([limit.faults > 0, fired, log.at('warn')]).toEqual([true, [], [fullWarning]]);
+  expect([limit.faults > 0, fired, log.at('warn')]).toEqual([
+    true,
+    [],
+    [expect.stringContaining('the store is full'), fullWarning],
+  ]);
   expect(await store.index.tally('bell', [0, 1])).toEqual([]);
   expect(await settle(bells.reminders('7'))).toHaveLength(1);
   await expect(settle(bells.forget('7', '7'))).rejects.toMatchObject({ code: 'ACTOR_STORAGE_FULL' });

@@ -1,6 +1,7 @@
 // Creates the pool for a connection string. Nothing else in the packages creates one, so every string is checked at the
 // start, and means the same everywhere.
 
+import { systemCode } from '@actor/core/plugin';
 import pg from 'pg';
 
 import { guardPool } from './connection-guard.ts';
@@ -29,6 +30,7 @@ export interface ClosablePool extends Pool {
 
 /** Skips a pooler such as PgBouncer, which reports a made-up process id and shares its sessions with other clients. */
 const setTimeoutSql = "select set_config('statement_timeout', $1, false) where pg_backend_pid() = $2";
+const insufficientPrivilege = '42501';
 
 /**
  * Creates a pool that connects as `postgres({ connectionString })` does. It opens no connection yet.
@@ -44,7 +46,10 @@ export function createPool(options: PoolOptions): ClosablePool {
     const values = [statementTimeoutMs, client.processID];
     // The pool's own timeout has ended with the login.
     const query = { text: setTimeoutSql, values, query_timeout: connectTimeoutMs };
-    await client.query(query);
+    await client.query(query).catch((error: unknown) => {
+      // A database may hide `pg_backend_pid`. The client's own timeout still ends the wait.
+      if (systemCode(error) !== insufficientPrivilege) throw error;
+    });
   };
   const config: pg.PoolConfig & PoolClientConfig = {
     ...settings.config,

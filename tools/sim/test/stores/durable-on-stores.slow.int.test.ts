@@ -205,15 +205,9 @@ describe.runIf(hasPostgres)('on PostgreSQL', () => {
     const numbers = Array.from({ length: 300 }, (_, at) => at + 1);
     await act((ctx) => (ctx.record(-2), ctx.record(-1)));
     await act((ctx) => ctx.record(0));
+    const bodies = numbers.map((n) => register((ctx) => ctx.record(n)));
     const send = () =>
-      Promise.all(
-        numbers.map((n) =>
-          reliable(sums.get('x')).tell.run(
-            register((ctx) => ctx.record(n)),
-            { key: `${n}` },
-          ),
-        ),
-      );
+      Promise.all(bodies.map((body) => reliable(sums.get('x')).tell.run(body, { key: `${body}` })));
     await send();
     await stored();
     await send();

@@ -8,7 +8,7 @@ import { ActorError } from '@actor/core';
 import type { Envelope } from '@actor/core/internal';
 import { estimateEntityBytes, type MemoryLimit, type Resident } from './memory-limit.ts';
 
-/** It equals the store's own limit, so it slows down no load while there is room. */
+/** The store adapter has the same limit, so this one slows down no load while there is room. */
 const concurrentLoadsMax = 100;
 
 export const isAwaitedByHandler = (envelope: Envelope | undefined): boolean =>
