@@ -54,10 +54,9 @@ export function fairQueue(name: string, options: FairQueueOptions): Semaphore {
       if (!pool.isAvailable(run, `${step}: ticket`)) return stored.hold(run, step, tenant, body, given);
       const untilMs = deadlineOfHold(run, tenant, given);
       if (untilMs === Infinity) return pool.hold(run, step, tenant, body);
-      const timeout = run.sleep(`${step}: timeout`, untilMs - run.now()).then(() => false);
+      const hasSlot = pool.timeout(run, step, untilMs);
       return pool.hold(run, step, tenant, async () => {
-        const hasSlot = await Promise.race([run.step(`${step}: slot`, () => true), timeout]);
-        if (!hasSlot || run.now() > untilMs) throw holdTimeoutError(name, tenant);
+        if (!(await hasSlot())) throw holdTimeoutError(name, tenant);
         return body();
       });
     },

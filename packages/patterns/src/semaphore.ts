@@ -17,6 +17,7 @@ import {
 import { optionRules as rules, optionsError, type OptionRows, OptionTable, shown } from '@actor/core/plugin';
 import {
   FinalError,
+  isEarlierRound,
   requireListedWorkflow,
   type RetryOptions,
   type Run,
@@ -59,15 +60,22 @@ export const semaphoreRows: OptionRows<SemaphoreOptions, never> = {
 /** The options of {@link Semaphore.hold}. */
 export interface HoldOptions {
   /**
-   * How long to wait for a slot, in milliseconds. After that, `hold` throws a `FinalError` with the code `HOLD_TIMEOUT`,
-   * and doesn't call its body. The time that the body takes doesn't count.
+   * How long to wait behind other holders, in milliseconds. After that, `hold` throws a `FinalError` with the code
+   * `HOLD_TIMEOUT`, and doesn't call its body. A free slot never times out, so 0 means "only if it is free". A fair queue
+   * waits for at least 250 ms.
    * @defaultValue Infinity
    */
   readonly timeoutMs?: number | undefined;
 }
 
 const holdOptions: OptionTable<HoldOptions> = new OptionTable({
-  timeoutMs: { rule: rules.patience, default: Infinity },
+  timeoutMs: {
+    rule: rules.that(
+      (ms) => typeof ms === 'number' && ms >= 0,
+      'a number of milliseconds from 0, or Infinity',
+    ),
+    default: Infinity,
+  },
 });
 
 /** Shows which runs hold the slots of a {@link Semaphore}. */
@@ -204,7 +212,8 @@ async function holdSlot<T>(run: HoldingRun, request: SlotRequest, body: () => T)
       typeof queued === 'string'
         ? await run.child(`${step}: wait`, Wait, input, { id })
         : queued && (await waitForSlot(run, request, id));
-    if (failure === 'timeout' || (hasTimeout && run.now() > untilMs)) throw timeoutError();
+    const isLate = run.now() > untilMs && (queued !== undefined || isEarlierRound(run));
+    if (failure === 'timeout' || isLate) throw timeoutError();
     result = await (failure === 'lost' ? holdSlot(run, request, body) : body());
   } catch (error) {
     // A run whose function throws starts no further call. So without an `await`, the slot is released

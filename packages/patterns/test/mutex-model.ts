@@ -1,5 +1,5 @@
 // A random workload for `mutex`, and the model that its runs must match. Two keys have a backlog, and a
-// third starts one run at a time.
+// third starts one run at a time, which takes the lock only if it is free.
 import type { ClusterManager } from '@actor/cluster';
 import { ask, protocol } from '@actor/core';
 import type { RandomStream } from '@actor/core/testkit';
@@ -9,7 +9,7 @@ import { mutex } from '../src/index.ts';
 import type { Faults } from './faults.ts';
 import { fewShards, retryStuckRuns, WorkLog } from './work-log.ts';
 
-const styles = ['plain', 'plain', 'plain', 'catch', 'race'] as const;
+const styles = ['plain', 'plain', 'plain', 'catch', 'race', 'try'] as const;
 type Input = { key: string; style: (typeof styles)[number] };
 
 const backlog = 4;
@@ -21,7 +21,8 @@ export function mutexModel(random: RandomStream) {
   /** For each run, the times between which its request has reached the queue. */
   const requests = new Map<string, { fromMs: number; toMs: number }>();
   const job = workflow(Job, (run, input) => {
-    const held = Slots.hold(run, 'slot', input.key, () => log.work(run, input));
+    const timeoutMs = input.style === 'try' ? 0 : undefined;
+    const held = Slots.hold(run, 'slot', input.key, () => log.work(run, input), { timeoutMs });
     if (input.style === 'race') return Promise.race([held, run.sleep('give up', 2_000)]);
     return input.style === 'catch' ? held.catch(() => {}) : held;
   });
@@ -54,7 +55,7 @@ export function mutexModel(random: RandomStream) {
         const [style, undo] = [random.pick(styles), random.chance(0.8)];
         await sim.sleep(random.below(2_000));
         await sim.call((app) => app.runs.get(id).start({ key, style }));
-        if (random.chance(0.75)) return style === 'race' ? [] : [id];
+        if (random.chance(0.75)) return style === 'race' || style === 'try' ? [] : [id];
         await sim.sleep(random.below(random.pick([400, 10_000])));
         await sim.call((app) => app.runs.get(id).cancel('test', { undo }));
         return [];
@@ -70,7 +71,9 @@ export function mutexModel(random: RandomStream) {
   async function checkFreeLock(sim: Sim): Promise<void> {
     await sim.sleep(2_000);
     for (const id of ['light-1', 'light-2']) {
-      await sim.call((app) => app.runs.get(id).start({ key: 'light', style: 'plain' }));
+      await sim.call((app) =>
+        app.runs.get(id).start({ key: 'light', style: id === 'light-1' ? 'try' : 'plain' }),
+      );
       await sim.until(async () => {
         expect((await statusOf(sim, 'light')).waiting, 'a free lock has no queue').toBe(0);
         return hasEntered(id);

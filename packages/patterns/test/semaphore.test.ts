@@ -4,6 +4,7 @@ import { testCluster } from '@actor/testkit';
 import { FinalError, workflow, workflows } from '@actor/workflow';
 import { expect, test } from 'vitest';
 import { fairQueue, mutex, type Semaphore } from '../src/index.ts';
+import { withSlowWrites } from './faults.ts';
 
 const Job = protocol('job', { run: ask<{ key: string; ms?: number; end?: 'fail' | 'again' }>() });
 const Lock = mutex('lock', { workflows: [Job] });
@@ -131,4 +132,29 @@ test('a tenant keeps its turn when one of its waiting runs is cancelled', async 
     await app.end('c0');
     expect(log).toEqual(['+a0', '-a0', '+b0', '-b0', '+c0', '-c0']);
   });
+});
+
+test.each([
+  ['lock', Lock],
+  ['fair queue', fairQueue('fair', { workflows: [Job], atOnce: 1 })],
+])('with timeoutMs 0 and slow writes, a %s is taken only if it is free', async (_, Slots) => {
+  const job = workflow(Job, (run, { key }) =>
+    Slots.hold(run, 'slot', key, () => run.sleep('work', 5_000), { timeoutMs: 0 }).catch(
+      (error: { code: string }) => run.step('report', () => void log.push(`${run.id} ${error.code}`)),
+    ),
+  );
+  const log: string[] = [];
+  const app = defineApp((cluster) => (Slots.host(cluster), workflows(cluster, job)));
+  await testCluster(
+    { host: withSlowWrites(app, () => 10), standalone: true },
+    async ({ app: runs, sleep }) => {
+      await runs.get('a').start({ key: 'db' });
+      await sleep(1_000);
+      await runs.get('b').run({ key: 'db' });
+      expect((await runs.get('a').status()).state).toBe('sleeping');
+      await runs.get('a').result();
+      await runs.get('c').run({ key: 'db' });
+      expect(log).toEqual(['b HOLD_TIMEOUT']);
+    },
+  );
 });

@@ -91,6 +91,14 @@ export class SlotPool {
     );
   }
 
+  /**
+   * Returns a function to call first in a hold. It resolves with true once the hold has its slot, and with false if the
+   * hold is in the pool's queue at or after `untilMs`.
+   */
+  timeout(run: object, name: string, untilMs: number): () => Promise<unknown> {
+    return requireRun(run).slotTimeout(name, untilMs);
+  }
+
   /** Tells the pool's limit which workflows to search for holders, and which other slots count too. */
   host(cluster: ClusterManager, readOtherSlots: () => Promise<readonly OtherSlot[]>): void {
     WorkflowNode.of(cluster).slots.addPool(this.#limit, {

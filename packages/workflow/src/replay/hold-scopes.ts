@@ -8,7 +8,7 @@ import type { Hold, HoldScope, Share } from './hold.ts';
 import type { Replay, Step, StepRequest, StepWork } from './replay.ts';
 import { RunPromise } from './run-promise.ts';
 
-const emptyStep = {
+export const emptyStep: Omit<StepWork, 'key'> = {
   body() {},
   retry: undefined,
   timeoutMs: Infinity,

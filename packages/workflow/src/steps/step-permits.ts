@@ -44,7 +44,8 @@ const termsOfLimit = ({ limit, holds }: StepWork): TicketTerms | undefined =>
 
 /** Returns the position for a task that should join a queue without asking, because that queue was just found full. */
 export function findFullQueue(owner: StepOwner, { id, work }: Task): QueuePosition | undefined {
-  if (work.limit === undefined && work.holds === undefined) return undefined;
+  if ((work.limit === undefined && work.holds === undefined) || work.hasSlotTimeout === true)
+    return undefined;
   const { waits, holds = [] } = owner.journal.history;
   const all = [termsOfLimit(work) ?? [], missingHoldsOf(owner, work).map(termsOfPool)].flat();
   if (holds.length > 0 || all.some(({ name }) => name === waits[id]?.limit)) return undefined;
