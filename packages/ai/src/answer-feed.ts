@@ -2,7 +2,8 @@
 //
 // A chunk's position is the number of stored outcomes that the workflow function had received when it produced the
 // chunk. A replay reaches the same positions, but its chunks may differ, so the first item with a position supplies
-// all chunks of that position. A chunk that a running step produces has no position, and always counts.
+// all chunks of that position. A chunk that a running step produces has no position, and counts unless its attempt
+// fails: see attempt-parts.ts.
 //
 // A draft is the output of one attempt of a model call, written while it arrives. A reader shows the latest draft until
 // final chunks replace it, so neither a repeated call nor a late write can corrupt the answer.
@@ -11,6 +12,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { live } from '@actor/core';
 import type { FeedItem, Feeds } from '@actor/patterns';
 import type { UIMessageChunk } from 'ai';
+import { type AttemptEvent, AttemptParts } from './attempt-parts.ts';
 import { pushMerged } from './durable-model.ts';
 import type { LateResult } from './transcript.ts';
 
@@ -22,6 +24,10 @@ export interface AnswerItem {
   /** Identifies the execution that has written final chunks. */
   writer?: number;
   positions?: (number | null)[];
+  /** The attempts of steps that have started or failed before these chunks were written. */
+  attempts?: AttemptEvent[];
+  /** The attempts that were running when each chunk arrived. */
+  authors?: number[][];
   /** Says who executes the tool calls among the chunks, if their tools have passed through `turn.tools`. */
   calls?: { toolCallId: string; isPageTool: boolean }[];
   /** Identifies the attempt of a model call, which has started at `position`. */
@@ -45,6 +51,11 @@ class FinalChunks {
   #position = -1;
   /** The chunks that a writer without positions has supplied, and that a later writer has not yet repeated. */
   #unmatched: UIMessageChunk[] = [];
+  readonly #parts: AttemptParts;
+
+  constructor(parts: AttemptParts) {
+    this.#parts = parts;
+  }
 
   isCurrent({ offset, position }: AnswerItem): boolean {
     return position === undefined ? offset === this.#accepted.length : position >= this.#position;
@@ -57,18 +68,26 @@ class FinalChunks {
     );
   }
 
-  take({ offset, chunks, writer, positions = [] }: AnswerItem): UIMessageChunk[] {
+  take({
+    offset,
+    chunks,
+    writer,
+    positions = [],
+    attempts = [],
+    authors = [],
+  }: AnswerItem): UIMessageChunk[] {
     if (writer === undefined) return this.#takeByOffset(offset, chunks);
     const [readCount, known] = [this.#readCounts.get(writer) ?? 0, this.#position];
     this.#readCounts.set(writer, Math.max(readCount, offset + chunks.length));
-    const added = chunks.filter((chunk, index) => {
+    this.#parts.record(writer, attempts);
+    return chunks.filter((chunk, index) => {
       const position = positions[index] ?? null;
       if (offset + index < readCount || (position !== null && position <= known)) return false;
       this.#position = position ?? this.#position;
-      return position === null || !this.#isRepeated(chunk);
+      if (position !== null && this.#isRepeated(chunk)) return false;
+      this.#accepted.push(chunk);
+      return this.#parts.add(chunk, authors[index] ?? [], position !== null);
     });
-    for (const chunk of added) this.#accepted.push(chunk);
-    return added;
   }
 
   #takeByOffset(offset: number, chunks: UIMessageChunk[]): UIMessageChunk[] {
@@ -91,8 +110,9 @@ class FinalChunks {
 /** Converts a feed to a UI message stream. The SDK's `reset-step` chunk removes a draft from the page. */
 export async function* readAnswer(
   items: AsyncIterable<FeedItem<string>>,
+  parts: AttemptParts = new AttemptParts(),
 ): AsyncIterable<{ position: string; chunks: UIMessageChunk[]; item: AnswerItem | LateResult }> {
-  const finals = new FinalChunks();
+  const finals = new FinalChunks(parts);
   /** The chunks of each draft, or null once final chunks have followed it. */
   const drafts = new Map<number, UIMessageChunk[] | null>();
   let shown: UIMessageChunk[] | undefined;

@@ -1,12 +1,13 @@
 // Writes an answer to its feed. `answer-feed.ts` describes the items, and decides which of them count.
 
 import { Buffer } from 'node:buffer';
-import type { Runtime } from '@actor/core';
+import { isActorError, type Runtime } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 import type { DurableFeed } from '@actor/patterns';
 import { FinalError, type Run, type RunStepContext } from '@actor/workflow';
 import type { ToolSet, UIMessageChunk } from 'ai';
 import { type AnswerItem, isPreliminary } from './answer-feed.ts';
+import type { AttemptEvent } from './attempt-parts.ts';
 import { isTextPart, type ModelPart, type Observer, pushMerged } from './durable-model.ts';
 
 export const answerMaxBytes = 400_000;
@@ -22,6 +23,10 @@ export class AnswerWriter {
   /** The final chunks so far, and their positions. Only a step may write, so they wait here for the next one. */
   readonly #chunks: UIMessageChunk[] = [];
   readonly #positions: (number | null)[] = [];
+  /** The attempts that were running when each chunk arrived. */
+  readonly #authors: number[][] = [];
+  readonly #runningAttempts = new Set<number>();
+  #unwrittenEvents: AttemptEvent[] = [];
   /** The newest unwritten preliminary result of each tool call. */
   readonly #preliminary = new Map<string, UIMessageChunk>();
   readonly #isPageTool = new Map<string, boolean>();
@@ -85,6 +90,7 @@ export class AnswerWriter {
       this.#bytes += sizeOf(chunk) - 1;
       if (this.#bytes > answerMaxBytes) return;
       this.#positions.push(this.isReplayable(chunk) ? this.#position : null);
+      this.#authors.push([...this.#runningAttempts]);
       this.#chunks.push(chunk);
     }
     for (const listener of this.#listeners) listener();
@@ -97,11 +103,21 @@ export class AnswerWriter {
     const offset = this.#writtenCount;
     const unstored = this.#positions.findIndex((position) => (position ?? 0) > this.#storedPosition);
     const count = unstored < 0 ? this.#chunks.length : unstored;
-    if (count > offset) {
+    const attempts = [...this.#unwrittenEvents];
+    if (count > offset || attempts.length > 0) {
       const chunks = this.#chunks.slice(offset, count);
       const writer = (this.#id ??= this.#runtime.random());
-      const positions = this.#positions.slice(offset, count);
-      await this.#append(step, { offset, chunks, writer, positions, calls: this.#callsIn(chunks) });
+      const [positions, authors] = [this.#positions.slice(offset, count), this.#authors.slice(offset, count)];
+      await this.#append(step, {
+        offset,
+        chunks,
+        writer,
+        positions,
+        calls: this.#callsIn(chunks),
+        ...(attempts.length > 0 && { attempts }),
+        ...(authors.some(({ length }) => length > 0) && { authors }),
+      });
+      this.#unwrittenEvents = this.#unwrittenEvents.filter((event) => !attempts.includes(event));
     }
     this.#writtenCount = Math.max(this.#writtenCount, count);
     const calls = [...this.#earlierCalls];
@@ -110,15 +126,55 @@ export class AnswerWriter {
     this.#earlierCalls = this.#earlierCalls.filter((call) => !calls.includes(call));
   }
 
+  get hasUnwrittenCall(): boolean {
+    return this.#chunks.slice(this.#writtenCount).some(({ type }) => type === 'tool-input-available');
+  }
+
   /** Writes the chunks if they include a tool call. Any other chunk can wait, and would replace a model's draft. */
   async flushCalls(step: RunStepContext): Promise<void> {
     await this.#drainStreams();
-    const unwritten = this.#chunks.slice(this.#writtenCount);
-    if (unwritten.some(({ type }) => type === 'tool-input-available')) await this.flush(step);
+    if (this.hasUnwrittenCall) await this.flush(step);
   }
 
-  /** Runs the body of a tool, and writes the chunks that arrive meanwhile. The next step repeats a failed write. */
-  async showProgress(step: RunStepContext, body: () => unknown): Promise<unknown> {
+  /** Runs the application's code in a step, and records that the chunks which arrive meanwhile may be this attempt's. */
+  async asAttempt(
+    step: RunStepContext,
+    body: () => unknown,
+    afterStart?: () => Promise<void>,
+  ): Promise<unknown> {
+    const attempt = { step: step.key, id: this.#runtime.random() };
+    this.#unwrittenEvents.push(attempt);
+    await afterStart?.();
+    this.#runningAttempts.add(attempt.id);
+    try {
+      return await body();
+    } catch (error) {
+      // A refusal is a normal answer, and a stopped answer keeps what it has shown.
+      const isStopped = Reflect.get(Object(step.signal.reason), 'code') === 'WORKFLOW_CANCELLED';
+      if (!isStopped && !(error instanceof FinalError) && !isActorError(error, 'ACTOR_REFUSED')) {
+        this.#unwrittenEvents.push({ ...attempt, hasFailed: true });
+        // A replay doesn't repeat the step's last attempt, and so would lack this event.
+        const written = this.#authors.slice(0, this.#writtenCount);
+        if (written.some((ids) => ids.includes(attempt.id))) await this.flush(step).catch(() => {});
+      }
+      throw error;
+    } finally {
+      await this.#drainStreams();
+      this.#runningAttempts.delete(attempt.id);
+    }
+  }
+
+  /** Runs the body of a tool, after its call is written. */
+  runTool(step: RunStepContext, body: () => unknown): Promise<unknown> {
+    return this.asAttempt(
+      step,
+      () => this.#showProgress(step, body),
+      () => this.flush(step),
+    );
+  }
+
+  /** Writes the chunks that arrive while `body` runs. The next step repeats a failed write. */
+  async #showProgress(step: RunStepContext, body: () => unknown): Promise<unknown> {
     const ended = new AbortController();
     let [writing, isDue] = [Promise.resolve(), false];
     const write = async (): Promise<void> => {

@@ -49,26 +49,41 @@ export function deferOutputs(
   return { responses: [...responses, ...approvals], deferred };
 }
 
-/** Returns the messages that the answer gets. `messages` lacks those that the request removes. */
+/** Ends the open calls of all messages but the last, which alone can take a response. */
+export const withEarlierCallsEnded = (messages: readonly StoredMessage[]): StoredMessage[] =>
+  messages.map((one, index) => (index === messages.length - 1 ? one : withEndedCalls(one)));
+
+/**
+ * Returns the messages that the answer gets. `messages` lacks those that the request removes.
+ * @param olderIds - The ids in the request that belong to older messages than these.
+ */
 export function withRequest(
   messages: readonly StoredMessage[],
   { message, unsent = [], responses = [], seen }: ChatRequest,
   pageCalls: readonly string[],
+  olderIds: ReadonlySet<string>,
 ): StoredMessage[] | undefined {
   const last = messages.at(-1);
   const answered = last && withResponses(last, responses, pageCalls);
   if (message !== undefined) {
-    const kept = answered ? messages.with(-1, answered).map((one) => withEndedCalls(one)) : [];
+    const kept = answered ? messages.with(-1, answered) : [];
+    const ids = new Set([...olderIds, ...kept.map(({ id }) => id)]);
+    // Only a request that names an older message in `removed` replaces it.
+    if (ids.has(message.id)) return undefined;
+    ids.add(message.id);
     // The page doesn't know whether a request without a reply has stored its message.
-    const ids = new Set([...kept, message].map(({ id }) => id));
-    return [...kept, ...unsent.filter(({ id }) => !ids.has(id) && ids.add(id)), message];
+    return withEarlierCallsEnded([
+      ...kept,
+      ...unsent.filter(({ id }) => !ids.has(id) && ids.add(id)),
+      message,
+    ]);
   }
   if (answered === undefined || answered.parts.some(isWaiting)) return undefined;
   if (answered === last && responses.length > 0) return undefined;
   // Without `seen`, this may be the late copy of a request that another tab has made.
   if (answered === last && seen === undefined && isConcluded(last)) return undefined;
   const { ending: _, ...continued } = answered;
-  return messages.with(-1, continued);
+  return withEarlierCallsEnded(messages.with(-1, continued));
 }
 
 function isConcluded({ role, parts, ending }: StoredMessage): boolean {

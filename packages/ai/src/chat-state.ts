@@ -5,13 +5,11 @@ import type { SharedPrefix } from './shared-prefix.ts';
 import type { MessagesState } from './stored-messages.ts';
 
 export type State = MessagesState & {
-  revision: number;
   /** The revision of the latest answer, and its last chunk if it has failed or was stopped. */
   answer?: number;
   ending?: Ending | undefined;
   /** A page that has seen only an earlier revision may lack messages, even if it has asked for the latest answer. */
   seenMin?: number;
-  removalRevision?: number;
   shared?: SharedPrefix | undefined;
   /** The calls of the latest answer that the page executes. If it is missing, only the answer's run can tell. */
   pageCalls?: string[];

@@ -7,6 +7,7 @@ import type { ResultOf } from '@actor/workflow';
 import { readUIMessageStream, type UIMessage, type UIMessageChunk } from 'ai';
 import { isPreliminary, readAnswer } from './answer-feed.ts';
 import { answerMaxBytes, sizeOf } from './answer-writer.ts';
+import { AttemptParts } from './attempt-parts.ts';
 import { pushMerged } from './durable-model.ts';
 import { type LateResult, unknownOutcome, withEndedCalls } from './transcript.ts';
 import { failureText, type TurnMessages } from './turn.ts';
@@ -34,11 +35,13 @@ export async function readWritten(
   // It renews the expiry, which is overdue after an outage. The read would otherwise wait for a feed that has just expired.
   const options = { key: `close ${ctx.now()}`, signal, timeoutMs: 5_000 };
   await reliable(feeds.get(id)).tell.end({ keepMs: closedFeedKeepMs }, options);
-  for await (const { chunks, item } of readAnswer(feeds.read(id, { signal }))) {
-    for (const chunk of chunks) if (!isPreliminary(chunk)) pushMerged(written.chunks, chunk);
+  const [parts, shown] = [new AttemptParts({ showsRepeats: true }), [] as UIMessageChunk[]];
+  for await (const { chunks, item } of readAnswer(feeds.read(id, { signal }), parts)) {
+    for (const chunk of chunks) if (!isPreliminary(chunk)) shown.push(chunk);
     if ('toolCallId' in item) written.lateResults.push(item);
     else for (const call of item.calls ?? []) written.isPageCall.set(call.toolCallId, call.isPageTool);
   }
+  for (const chunk of parts.withoutFailed(shown)) pushMerged(written.chunks, chunk);
   return written;
 }
 

@@ -5,6 +5,7 @@ import type { AskSpec, Logger, Protocol, ViewSpec } from '@actor/core';
 import { messageOf } from '@actor/core/plugin';
 import {
   FinalError,
+  guardEffects,
   type InputOf,
   isInOrder,
   type ResultOf,
@@ -93,12 +94,24 @@ export async function runTurn(
 ): Promise<ResultOf<TurnMessages>> {
   const outputs = new DeferredOutputs(await readMessages(run, Chat, { chatId, bytes, prefix }), deferred);
 
+  // A tool that hasn't passed through `turn.tools`, such as a sub-agent, has its effects through `turn.run`, and a stopped
+  // answer must not lack its call.
+  const ownBodies = new WeakSet<object>();
+  guardEffects(run, {
+    isNeeded: () => writer.hasUnwrittenCall,
+    wrap(body) {
+      const confirmStored = writer.mark();
+      return async (context) => {
+        confirmStored();
+        if (ownBodies.has(body)) return body(context);
+        await writer.flushCalls(context);
+        return writer.asAttempt(context, () => body(context));
+      };
+    },
+  });
   // A user is waiting, so a step fails in the cases that would make another run stuck.
-  const step: Run['step'] = (name, work, options) => {
-    const confirmStored = writer.mark();
+  const ownStep: Run['step'] = (name, work, options) => {
     async function attempt(context: RunStepContext) {
-      confirmStored();
-      await writer.flush(context);
       const result = await work(context);
       const bytes = sizeOf(result);
       if (bytes <= answerMaxBytes) return result;
@@ -106,12 +119,16 @@ export async function runTurn(
         `"${name}" has run, but its result is larger than ${answerMaxBytes} bytes: it has ${bytes}.`,
       );
     }
+    ownBodies.add(attempt);
+    const confirmStored = writer.mark();
     return run
       .step(name, attempt as typeof work, { ...options, retry: { exhausted: 'throw', ...options?.retry } })
       .finally(confirmStored);
   };
+  const step: Run['step'] = (name, work, options) =>
+    ownStep(name, ((context) => writer.flush(context).then(() => work(context))) as typeof work, options);
   const toolStep: Run['step'] = (name, work, options) =>
-    step(name, ((context) => writer.showProgress(context, () => work(context))) as typeof work, options);
+    ownStep(name, ((context) => writer.runTool(context, () => work(context))) as typeof work, options);
   const modelStep: Run['step'] = (name, work, options) => {
     outputs.requireVerified();
     return step(name, work, options);
@@ -129,12 +146,14 @@ export async function runTurn(
   if (messageId !== undefined) writer.add({ type: 'start', messageId });
   try {
     const result = await answer({
-      run: withCallsWritten(run, writer),
+      run,
       chatId,
       body,
       messages: outputs.messages,
-      model: (model, { loadAttachment, ...options } = {}) =>
-        observedModel({ step: modelStep }, withAttachments(model, loadAttachment), options, writer.draft),
+      model: (model, { loadAttachment, attachmentsMaxBytes, ...options } = {}) => {
+        const loading = withAttachments(model, { loadAttachment, attachmentsMaxBytes }, log);
+        return observedModel({ step: modelStep }, loading, options, writer.draft);
+      },
       tools(tools, options) {
         writer.declareTools(tools);
         outputs.verify(tools, writer);
@@ -175,23 +194,6 @@ async function readMessages(
   for (let from = start.length; from < bytes; from += sliceBytes)
     slices.push(await run.entities(Chat).get(chatId).read.slice(from, { name: 'transcript' }));
   return JSON.parse(Buffer.concat(slices).toString()) as StoredMessage[];
-}
-
-/**
- * Returns a run whose steps first write the open tool calls. A tool that hasn't passed through `turn.tools`, such as a
- * sub-agent, has its effects in such steps, and a stopped answer must not lack its call.
- */
-function withCallsWritten(run: Run<TurnMessages>, writer: AnswerWriter): Run<TurnMessages> {
-  const step: Run['step'] = (name, work, options) => {
-    const confirmStored = writer.mark();
-    async function attempt(context: RunStepContext) {
-      confirmStored();
-      await writer.flushCalls(context);
-      return work(context);
-    }
-    return run.step(name, attempt as typeof work, options);
-  };
-  return new Proxy(run, { get: (_, name): unknown => (name === 'step' ? step : Reflect.get(run, name)) });
 }
 
 function chunksOf(

@@ -127,6 +127,19 @@ test('a page removes and edits older messages, but never those that it has not l
     expect([script.calls.at(-1)?.prompt.length, outline(tab.messages.at(-2))]).toEqual([30, ['2']]);
   }));
 
+test('neither an import nor a page stores the id of an older message again', () =>
+  inWorld(alone, async ({ cluster, until, stored }) => {
+    await fill(cluster.app, 100);
+    await expect(fill(cluster.app, 20)).rejects.toThrow('mismatch');
+    const { ask } = cluster.app.get('ada/one');
+    const question = (id: string): UIMessage => ({ id, role: 'user', parts: [{ type: 'text', text: '1' }] });
+    await expect(ask.send({ message: question(idOf(0)) })).rejects.toThrow('mismatch');
+    await expect(ask.trim({ keepFrom: idOf(2), summary: question(idOf(30)) })).rejects.toThrow('mismatch');
+    await ask.send({ unsent: [question(idOf(0))], message: question('new') });
+    await until(async () => !(await stored()).isAnswering);
+    expect(idsOf((await stored()).messages).slice(-3, -1)).toEqual([idOf(99), 'new']);
+  }));
+
 test('the application trims a chat, and the model gets its summary', () =>
   inWorld(alone, async ({ open, cluster, until, script }) => {
     await fill(cluster.app, 100);

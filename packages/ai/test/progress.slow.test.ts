@@ -1,4 +1,5 @@
 // Tests the chunks that a running tool produces, and that a replay therefore lacks.
+import { FinalError } from '@actor/workflow';
 import {
   convertToModelMessages,
   createUIMessageStream,
@@ -10,6 +11,7 @@ import {
 import type { UIMessage } from 'ai';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
+import { stepOf } from '../src/index.ts';
 import { inWorld, outline } from './chat-world.ts';
 import { words } from './scripted-model.ts';
 
@@ -72,15 +74,13 @@ test('a replay that lacks the progress of a finished tool adds all later text, a
       ]);
   }));
 
-test('after a crash, the progress of a repeated tool is shown, and that of a finished one is not repeated', () =>
+test('after a crash, the progress of neither a repeated nor a finished tool appears twice', () =>
   inWorld(alone, async (world) => {
     reportProgress(world);
     const tab = world.open();
     const sending = tab.sendMessage({ text: '1 search search' });
     await world.until(() => dataOf(tab.lastMessage).includes('1.2'));
     await world.cluster.crash();
-    await world.until(() => dataOf(tab.lastMessage).filter((one) => one === '1.1').length === 2);
-    expect(outline(tab.lastMessage).slice(1)).toEqual(['output-available', 'input-available']);
     await sending;
     expect(outline(tab.lastMessage)).toEqual([
       text(1, 1),
@@ -88,12 +88,56 @@ test('after a crash, the progress of a repeated tool is shown, and that of a fin
       'output-available',
       text(2, 1),
     ]);
-    expect(dataOf(tab.lastMessage).filter((one) => String(one).startsWith('0.'))).toEqual([
-      '0.0',
-      '0.1',
-      '0.2',
-    ]);
+    for (const answer of [tab.lastMessage, (await world.stored()).messages[1]])
+      expect(dataOf(answer).toSorted()).toEqual(['0.0', '0.1', '0.2', '1.0', '1.1', '1.2', 'first']);
   }));
+
+/** Returns the stored parts of tools that write `same` and their attempt. The first tool fails with these errors. */
+async function partsAfter(errors: Error[], question: string): Promise<unknown[]> {
+  let parts: unknown[] = [];
+  await inWorld({ ...alone, expectedErrors: [/a step failed/] }, async ({ code, cluster, open, stored }) => {
+    code.answer = (turn, model) =>
+      createUIMessageStream({
+        async execute({ writer }) {
+          const search = tool({
+            inputSchema: z.object({ index: z.int() }),
+            async execute({ index }, call) {
+              const { attempt } = stepOf(call);
+              writer.write({ type: 'source-url', sourceId: `same ${index}`, url: 'https://shop.test' });
+              await cluster.sleep(index === 0 ? 1_000 : 500);
+              writer.write({ type: 'text-start', id: `own ${index}` });
+              writer.write({ type: 'text-delta', id: `own ${index}`, delta: `${index} in ${attempt}` });
+              writer.write({ type: 'text-end', id: `own ${index}` });
+              await cluster.sleep(200);
+              if (index === 0 && attempt <= errors.length) throw errors[attempt - 1]!;
+            },
+          });
+          const messages = await convertToModelMessages(turn.messages);
+          const { stream } = streamText({
+            model: turn.model(model),
+            tools: turn.tools({ search }),
+            messages,
+          });
+          writer.merge(toUIMessageStream({ stream }));
+        },
+      });
+    await open().sendMessage({ text: question });
+    const answer = (await stored()).messages[1]?.parts ?? [];
+    parts = answer.flatMap((part) => ('sourceId' in part ? part.sourceId : 'text' in part ? part.text : []));
+  });
+  return parts.slice(1);
+}
+
+const down = new Error('The search is down.');
+
+test.each([
+  ['fails once', [down], '1 search', ['same 0', '0 in 2']],
+  ['always fails', [down, down, down], '1 search', []],
+  ['declines', [down, new FinalError('No.')], '1 search', ['same 0', '0 in 2']],
+  ['fails beside another', [down], '1 search search', ['same 1', '1 in 1', 'same 0', '0 in 2']],
+])('a tool that %s leaves no part of a failed attempt', async (_, errors, question, expected) => {
+  expect(await partsAfter(errors, question)).toEqual(expected);
+});
 
 test('the page shows the preliminary results of a tool, and Stop stores none of them', () =>
   inWorld(alone, async ({ code, cluster, open, until, stored }) => {

@@ -166,6 +166,48 @@ test('a request from a stale page removes nothing, even after that page has adde
     expect((await stored()).messages).toHaveLength(6);
   }));
 
+test("a stale page continues its own answer, but not after the application's change", () =>
+  inWorld(alone, async ({ open, ref, cluster, stored, until }) => {
+    await open().sendMessage({ text: '1' });
+    const stale = ref();
+    const isIdle = async () => !(await stored()).isAnswering;
+    const own = await stale.ask.send({ message: question('a', '1'), seen: 0 });
+    await until(isIdle);
+    const seen = await stale.ask.send({ seen: own });
+    await until(isIdle);
+    const staff: UIMessage = { ...question('staff', 'We have refunded you.'), role: 'assistant' };
+    await cluster.app.get('ada/one').ask.append([staff]);
+    await expect(stale.ask.send({ seen })).rejects.toThrow('stale');
+    expect((await stored()).messages.at(-1)).toEqual(staff);
+  }));
+
+test("an append ends the open call of a page's tool, so that the chat can be answered", () =>
+  inWorld(alone, async ({ open, cluster, until }) => {
+    const tab = open();
+    await tab.sendMessage({ text: '1 locate' });
+    await cluster.app.get('ada/one').ask.append([question('added', '1')]);
+    await until(() => tab.messages.length === 3);
+    await tab.sendMessage();
+    expect([tab.error, tab.outlines.slice(1)]).toEqual([
+      undefined,
+      [[text(1, 1), 'output-error'], ['1'], [text(2, 1)]],
+    ]);
+  }));
+
+test("regenerate() doesn't upload a stored question, unless the page has changed it", () =>
+  inWorld(alone, async ({ open, cluster, until, stored }) => {
+    const long = { ...question('q', '1'), metadata: 'x'.repeat(100_000) };
+    await cluster.app.get('ada/one').ask.append([long, { ...question('a', 'old'), role: 'assistant' }]);
+    const tab = open();
+    await until(() => tab.messages.length === 2);
+    await tab.regenerate();
+    expect([tab.error, (await stored()).messages.map(outline)]).toEqual([undefined, [['1'], [text(1, 1)]]]);
+    await cluster.sleep(500);
+    tab.messages[0]!.metadata = 'changed';
+    await tab.regenerate();
+    expect((await stored()).messages[0]?.metadata).toBe('changed');
+  }));
+
 test.each(['Füße.png', '/ada/../photo.png', '//not a host'])(
   'the attachment key %s is refused, because a URL would not preserve it',
   (key) =>
@@ -188,37 +230,45 @@ test('a data: URL without data is refused, because the SDK would print it', () =
   }));
 
 test('a photo in the storage of the application reaches the model, but not the store', () =>
-  inWorld(failing, async ({ open, code, script, cluster }) => {
-    const photo = new Uint8Array(5_000_000);
-    const keys: string[] = [];
-    const loadAttachment = (key: string) => (keys.push(key), photo);
-    code.answer = async (turn, model) =>
-      streamText({
-        model: turn.model(model, { loadAttachment }),
-        messages: await convertToModelMessages(turn.messages),
-      });
-    const tab = open();
-    const send = (url: string) =>
-      tab.sendMessage({
-        parts: [
-          { type: 'text', text: '1' },
-          { type: 'file', mediaType: 'image/png', url },
-        ],
-      });
-    await send('attachment:ada/photo.png');
-    const part = script.calls[0]?.prompt[0]?.content[1];
-    expect(
-      typeof part === 'object' && part.type === 'file' && 'data' in part.data && part.data.data === photo,
-    ).toBe(true);
-    expect([keys, cluster.storedBytes() < 50_000]).toEqual([['ada/photo.png'], true]);
-    await send('https://shop.test/photo.png');
-    expect(tab.error).toMatchObject({ code: 'ACTOR_PAYLOAD_INVALID' });
-    await tab.sendMessage({ text: '1' });
-    expect([tab.error, script.calls.length]).toEqual([undefined, 2]);
-    code.answer = undefined;
-    await tab.sendMessage({ text: '1' });
-    expect([tab.error?.message, script.calls.length]).toEqual(['The answer failed. Try again.', 2]);
-  }));
+  inWorld(
+    { ...alone, expectedErrors: [...failing.expectedErrors, /earlier attachment/] },
+    async ({ open, code, script, cluster }) => {
+      const photo = new Uint8Array(5_000_000);
+      const keys: string[] = [];
+      const loadAttachment = (key: string) => (keys.push(key), photo);
+      code.answer = async (turn, model) =>
+        streamText({
+          model: turn.model(model, { loadAttachment }),
+          messages: await convertToModelMessages(turn.messages),
+        });
+      const tab = open();
+      const send = (url: string) =>
+        tab.sendMessage({
+          parts: [
+            { type: 'text', text: '1' },
+            { type: 'file', mediaType: 'image/png', url },
+          ],
+        });
+      await send('attachment:ada/photo.png');
+      const part = script.calls[0]?.prompt[0]?.content[1];
+      expect(
+        typeof part === 'object' && part.type === 'file' && 'data' in part.data && part.data.data === photo,
+      ).toBe(true);
+      expect([keys, cluster.storedBytes() < 50_000]).toEqual([['ada/photo.png'], true]);
+      await send('https://shop.test/photo.png');
+      expect(tab.error).toMatchObject({ code: 'ACTOR_PAYLOAD_INVALID' });
+      await tab.sendMessage({ text: '1' });
+      expect([tab.error, script.calls.length]).toEqual([undefined, 2]);
+      code.answer = undefined;
+      await send('attachment:ada/other.png');
+      expect([tab.error?.message, script.calls.length]).toEqual(['The answer failed. Try again.', 2]);
+      await tab.sendMessage({ text: '1' });
+      expect([tab.error, promptOf(script.calls[2])]).toEqual([
+        undefined,
+        expect.stringContaining('not available'),
+      ]);
+    },
+  ));
 
 test.each([1_000, 10_000])(
   'deleting a chat %i ms after a question deletes its runs and feeds at once',

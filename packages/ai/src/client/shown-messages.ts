@@ -17,6 +17,8 @@ export class ShownMessages {
   #shown: UIMessage[] = [];
   /** The ids of the page's messages that no request includes: its initial ones, and those that were refused. */
   readonly #localIds: Set<string>;
+  /** The JSON of each stored message that is no answer. A page may change the object itself. */
+  readonly #storedJson = new WeakMap<UIMessage, string>();
 
   constructor(initial: readonly UIMessage[] = []) {
     this.#localIds = idsOf(initial);
@@ -39,6 +41,7 @@ export class ShownMessages {
   reset({ messages, before, removalRevision }: Transcript): UIMessage[] {
     const index = this.#shown.findIndex(({ id }) => id === messages[0]?.id);
     const keepsOlder = index > 0 && before !== undefined && removalRevision === this.removalRevision;
+    this.#remember(messages);
     this.#shown = [...(keepsOlder ? this.#shown.slice(0, index) : []), ...messages];
     this.removalRevision = removalRevision;
     if (!keepsOlder) this.before = before;
@@ -49,8 +52,21 @@ export class ShownMessages {
   addOlder({ messages, before }: { messages: UIMessage[]; before: number | undefined }): UIMessage[] {
     const known = idsOf(this.#shown);
     const added = messages.filter(({ id }) => !known.has(id));
+    this.#remember(added);
     [this.#shown, this.before] = [[...added, ...this.#shown], before];
     return added;
+  }
+
+  #remember(messages: readonly UIMessage[]): void {
+    for (const one of messages)
+      if (one.role !== 'assistant' && !this.#storedJson.has(one))
+        this.#storedJson.set(one, JSON.stringify(one));
+  }
+
+  /** Returns true if the server has this message, so that a request only has to name it. */
+  #isStored(message: UIMessage): boolean {
+    const shown = this.#shown.findLast(({ id }) => id === message.id);
+    return shown !== undefined && this.#storedJson.get(shown) === JSON.stringify(message);
   }
 
   /** Records the page's copy of an answer that it has followed. */
@@ -78,7 +94,8 @@ export class ShownMessages {
     stored: readonly UIMessage[],
   ): { request: ChatRequest; accept: () => void } {
     const indexes = new Map(this.#shown.map(({ id }, index) => [id, index]));
-    const message = local.at(-1)?.role === 'assistant' ? undefined : local.at(-1);
+    const newest = local.at(-1);
+    const message = newest && newest.role !== 'assistant' && !this.#isStored(newest) ? newest : undefined;
     const others = local
       .slice(0, message && -1)
       .filter(({ id }) => indexes.has(id) || !this.#localIds.has(id));
