@@ -15,6 +15,8 @@ export interface GlobalPatch {
   readonly construct?: (args: readonly unknown[]) => readonly unknown[];
   /** Keeps the patch after the simulation has ended, for the work that its code has left behind. */
   readonly isPermanent?: boolean;
+  /** Returns true while the patch also intercepts the calls of code that belongs to no simulation. */
+  readonly coversProcess?: () => boolean;
 }
 
 /** The property that a patched global replaces, and the patches that share it, because simulations may run concurrently. */
@@ -60,6 +62,7 @@ function install({ owner, key, construct }: GlobalPatch): PatchInfo {
   const info: PatchInfo = { before: Object.getOwnPropertyDescriptor(owner, key), patches: new Map() };
   const findPatch = (): GlobalPatch | undefined => {
     for (const [patch, contexts] of info.patches) if (contexts.some((one) => one.get())) return patch;
+    for (const patch of info.patches.keys()) if (patch.coversProcess?.() === true) return patch;
     return undefined;
   };
   const call: GlobalFunction = function (...args) {

@@ -52,6 +52,15 @@ export interface ObservedRun {
     | undefined;
 }
 
+/** What the replay of an open run has shown. @experimental */
+export interface ReplayedRun {
+  /** Set if the code doesn't match the history. */
+  readonly mismatch: { readonly step: string; readonly why: string } | undefined;
+  /** The names of the undos that the application has given to the run's finished steps. */
+  readonly undos: readonly string[];
+  readonly cancel: (why: string) => Promise<unknown>;
+}
+
 export interface WorkObserver {
   onFailure(failure: ObservedFailure): void;
   onReminder(reminder: ObservedReminder): void;
@@ -59,6 +68,8 @@ export interface WorkObserver {
   onRun(run: ObservedRun): void;
   /** Returns false to make the run stuck if a step has failed, whatever that step's `retry` option says. */
   mayRetry(type: string, id: string): boolean;
+  /** The node waits for this before it loads or reads a key of a store. It must not reject. */
+  readonly beforeRead?: ((key: string) => Promise<void>) | undefined;
 }
 
 /** The observer of each process. */

@@ -9,6 +9,7 @@ export const upgradeSteps = {
   deadlines: 'Give slow handlers a deadline',
   keys: 'Remove the options for keys',
   tests: 'List the errors that a test expects',
+  rehearsals: 'Expect a rehearsal to fail for every finding',
   imports: 'Import each name from its entry point',
   stores: 'Complete a custom store',
   stateChanges: 'Declare each change of a state',

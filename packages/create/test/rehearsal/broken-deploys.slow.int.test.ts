@@ -90,8 +90,7 @@ async function exportShop(): Promise<string> {
   ]);
 }
 
-const rehearseWith = async (bug: string) =>
-  rehearse({ host: shop(bug), file: await exportShop(), strict: true });
+const rehearseWith = async (bug: string) => rehearse({ host: shop(bug), file: await exportShop() });
 
 test('the unchanged shop passes, and the report counts its runs and reminders', async () => {
   expect(await rehearseWith('')).toEqual({
@@ -101,6 +100,7 @@ test('the unchanged shop passes, and the report counts its runs and reminders', 
       { type: 'cart', outcome: 'fired', count: 2, details: { '"clear"': 2 } },
       { type: 'cart', outcome: 'not-due', count: 2, details: { '"renew"': 2 } },
     ],
+    data: [expect.objectContaining({ type: 'cart', stored: 2, deliveries: { credit: 1, clear: 2 } })],
     notTried: ['queries of cart, whose index has only these lists: id, owner, city'],
     causes: [],
   });

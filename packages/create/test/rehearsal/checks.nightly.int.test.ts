@@ -1,4 +1,4 @@
-// Tests which findings fail a rehearsal always, and which only with `strict`, and that its report accounts for every run.
+// Tests which findings fail a rehearsal, and that its report accounts for every run.
 
 import { defineApp } from '@actor/cluster';
 import {
@@ -15,13 +15,11 @@ import {
 } from '@actor/core';
 import { rehearse, type RehearsalReport } from '@actor/testkit';
 import { FinalError, type Run, workflow, workflows } from '@actor/workflow';
-import { beforeEach, expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { formatReport } from '../../../testkit/src/rehearsal/report.ts';
 import { exportAfter, failureOf, writeExport } from './exports.int.ts';
 
 const dayMs = 86_400_000;
-const emitWarning = vi.spyOn(process, 'emitWarning');
-beforeEach(() => void emitWarning.mockReset().mockImplementation(() => {}));
 
 const notes = (definition: object, messages: object = {}) =>
   defineApp((cluster) =>
@@ -30,18 +28,65 @@ const notes = (definition: object, messages: object = {}) =>
 const note = (value: unknown) => ({ record: 'entity', type: 'note', id: 'n', state: { value } });
 const list = (causes: RehearsalReport['warnings'] = []) => causes.map(({ kind, at }) => `${kind} ${at}`);
 
-test('what an optional field or a union would explain is a warning, unless the rehearsal is strict', async () => {
+test('what an optional field or a union would explain fails until it is listed', async () => {
   const host = notes({
     state: () => ({ meta: { tag: '' }, size: 0, items: [] }),
     migrate: { 1: { state: (old: object) => ({ ...old, items: [{ price: undefined }] }) } },
   });
   const options = { host, file: writeExport([note({ meta: {}, size: 'large', items: [] })]), skipMs: 0 };
   const found = ['missing-field meta.tag', 'changed-type size', 'lost-value items[].price'];
-  expect(list((await rehearse(options)).warnings)).toEqual(found);
-  expect(emitWarning).toHaveBeenCalledWith(expect.stringContaining('"note.meta.tag"'), 'RehearsalWarning');
-  expect(list((await failureOf(rehearse({ ...options, strict: true }))).causes)).toEqual(found);
+  expect(list((await failureOf(rehearse(options))).causes)).toEqual(found);
   const optionalFields = ['note.meta', 'note.size', 'note.items[].price'];
-  expect((await rehearse({ ...options, strict: true, optionalFields })).warnings).toBeUndefined();
+  await rehearse({ ...options, optionalFields });
+  await expect(rehearse({ ...options, strict: false as never })).rejects.toThrow('UPGRADING.md');
+});
+
+const changing = (state: () => object, change: (state: Record<string, unknown>) => unknown, more = {}) =>
+  notes({ state, on: { go: (ctx: { state: never }) => void change(ctx.state) }, ...more }, { go: tell() });
+const remind = (id: string, afterMs: number) => (test: { app: ReturnType<ReturnType<typeof notes>> }) =>
+  test.app.remind(id, 'next', { afterMs }, message('go') as never);
+
+test('a union or a removed key that the exporting code had too is no problem, even through a migration', async () => {
+  const initial = () => ({ status: { idleSince: 0 }, tags: { inbox: 1 }, size: 0 });
+  const leave = (state: object) => Object.assign(state, { status: { job: 'a' }, tags: {}, size: 'large' });
+  const file = await exportAfter(changing(initial, leave), async (test) => {
+    await remind('changed', 0)(test);
+    await remind('later', dayMs)(test);
+  });
+  await rehearse({ host: changing(initial, leave), file, skipMs: 2 * dayMs });
+  const migrating = (state: (old: object) => object) =>
+    changing(() => ({ ...initial(), draft: undefined }), leave, { migrate: { 1: { state } } });
+  await rehearse({ host: migrating((old) => ({ ...old, draft: undefined })), file, skipMs: 0 });
+  const broken = rehearse({ host: migrating((old) => ({ ...old, size: true })), file, skipMs: 0 });
+  expect(list((await failureOf(broken)).causes)).toEqual(['changed-type size']);
+});
+
+test.each([
+  ['lost-value cents', { cents: NaN }],
+  ['changed-type cents', { cents: '5' }],
+  ['lost-value lines[].at', { lines: [{ at: new Date(NaN) }] }],
+])('the last check finds a %s in an entity that the run has created', async (cause, change) => {
+  const host = changing(
+    () => ({ cents: 0, lines: [] }),
+    (state) => Object.assign(state, change),
+  );
+  const file = writeExport([note({ cents: 1, lines: [] })]);
+  const { causes, data } = await failureOf(rehearse({ host, file, skipMs: dayMs }, remind('new', 3_600_000)));
+  expect([list(causes), causes[0]?.ids]).toEqual([[cause], ['new']]);
+  expect(data).toMatchObject([{ stored: 1, changed: 0, created: 1, deliveries: { go: 1 } }]);
+});
+
+test('the report sums the numbers of changed and unchanged entities, and quotes no value or key', async () => {
+  const host = changing(
+    () => ({ cents: 0, token: '', debts: {} }),
+    (state) => Object.assign(state, { cents: 7, token: 'new-secret', debts: { bob: 3 } }),
+  );
+  const stored = note({ cents: 100, token: 'old-secret', debts: { ada: 2 } });
+  const file = writeExport([stored, { ...stored, id: 'other' }]);
+  const text = formatReport(await rehearse({ host, file, skipMs: dayMs }, remind('n', 3_600_000)), 20);
+  expect(text).toContain('the run: cents: 1 changed, sum from 200 to 107');
+  expect(text).toContain('the run: debts.*: 1 added, 1 removed, sum from 4 to 5');
+  expect(text).not.toMatch(/secret|ada|bob/);
 });
 
 test('NaN from the migration of a state, an event or an item always fails', async () => {
@@ -75,7 +120,7 @@ test('NaN that a migration only passes on is no problem', async () => {
     ...definition,
     migrate: { 1: { state: (state: object) => (seen.push(state), { ...state }) } },
   });
-  await rehearse({ host, file, strict: true, skipMs: 0 });
+  await rehearse({ host, file, skipMs: 0 });
   expect(seen[0]).toEqual({ mean: NaN });
 });
 
@@ -189,26 +234,26 @@ test('every run is counted although it is deleted, and only an unexplained cance
   const file = await exportAfter(host, ({ app }) =>
     Promise.all(['done', 'declined', 'refused', 'waits', 'late'].map((plan) => app.get(plan).start(plan))),
   );
-  const report = await rehearse({ host, file });
+  const report = await failureOf(rehearse({ host, file }));
   expect(report.runs).toMatchObject([
     { outcome: 'done', count: 1 },
     { outcome: 'cancelled', count: 4, details: { 'No.': 1, 'not wanted': 1, 'too late': 1 } },
     { outcome: 'open', count: 1 },
   ]);
-  expect(report.warnings?.flatMap(({ ids }) => ids).sort()).toEqual(['declined', 'refused']);
+  expect(report.causes.flatMap(({ ids }) => ids).sort()).toEqual(['declined', 'refused']);
   expect(formatReport(report, 20)).toMatch(
-    /Runs: 1 done, 4 cancelled, 0 stuck, 1 still open\.\n.*waiting at "go".*Reminders: 0 fired.*later steps.*no problem, but has 2 warning/s,
+    /Runs: 1 done, 4 cancelled, 0 stuck, 1 still open\.\n.*waiting at "go".*Reminders: 0 fired.*later steps.*failed/s,
   );
-  const strict = { host, file, strict: true };
-  const { causes } = await failureOf(rehearse({ ...strict, expectedCancellations: ['job.declined'] }));
+  const options = { host, file };
+  const { causes } = await failureOf(rehearse({ ...options, expectedCancellations: ['job.declined'] }));
   expect(causes).toMatchObject([{ ids: ['refused'], message: expect.stringContaining('"job.not wanted"') }]);
-  await rehearse({ ...strict, expectedCancellations: ['job'] });
+  await rehearse({ ...options, expectedCancellations: ['job'] });
 });
 
 test("a run's deadline explains its cancellation", async () => {
   const host = jobs((run) => run.until('go'), { deadlineMs: dayMs });
   const file = await exportAfter(host, ({ app }) => app.get('j').start(''));
-  const { runs } = await rehearse({ host, file, strict: true });
+  const { runs } = await rehearse({ host, file });
   expect(runs).toMatchObject([{ outcome: 'cancelled', details: { 'its deadline has passed': 1 } }]);
 });
 
@@ -220,7 +265,7 @@ test('each run of a batch is counted once', async () => {
     await app.startAll(['short', 'short', 'long'], { afterMs: dayMs });
     await app.startAll(['short', 'short'], { afterMs: 90 * dayMs });
   });
-  const { runs } = await rehearse({ host, file, strict: true });
+  const { runs } = await rehearse({ host, file });
   expect(runs).toMatchObject([
     { outcome: 'done', count: 3 },
     { outcome: 'open', count: 2 },
@@ -235,6 +280,21 @@ test('an unread message of a run is checked against the protocol', async () => {
   });
   const renamed = workflow(protocol('job', { run: Job.messages.run }), body);
   const host = defineApp((cluster) => workflows(cluster, renamed));
-  const { causes } = await failureOf(rehearse({ host, file, strict: true, skipMs: 0 }));
+  const { causes } = await failureOf(rehearse({ host, file, skipMs: 0 }));
   expect(causes).toMatchObject([{ kind: 'unread-message', at: 'go', ids: ['j'] }]);
+});
+
+test('the undos of open runs are tried, and those of runs that have ended are named', async () => {
+  const undone: unknown[] = [];
+  const host = jobs(async (run, plan) => {
+    await run.step('plain', () => 1);
+    await run.step(`pay ${plan}`, () => plan, { undo: (paid) => void undone.push(paid) });
+    await (plan === 'waits' ? run.until('go') : run.sleep('wait', dayMs));
+  });
+  const file = await exportAfter(host, ({ app }) =>
+    Promise.all(['waits', 'ends'].map((plan) => app.get(plan).start(plan))),
+  );
+  const { runs, notTried } = await rehearse({ host, file, skipMs: 2 * dayMs });
+  expect([undone, notTried]).toEqual([['waits'], ['these undos of job: "pay ends" (1)']]);
+  expect(runs?.map(({ outcome }) => outcome)).toEqual(['done', 'open']);
 });

@@ -84,7 +84,7 @@ test.each(['plain', 'workflow', 'postgres'])('the project "%s" passes on its own
   expect(stdout.includes('order: 1 cancelled: not shipped in time')).toBe(name !== 'plain');
 });
 
-test.each(['plain', 'workflow', 'postgres'])('the project "%s" has the strict checks', (name) => {
+test.each(['plain', 'workflow', 'postgres'])('the project "%s" fails for a changed type', (name) => {
   expect(rehearse(name, exportProducts({ cents: '5', soldCount: 1 }))).toMatchObject({
     status: 1,
     stdout: expect.stringMatching(/^changed-type/),

@@ -34,8 +34,10 @@ async function rehearseOwnExport<H>(
   fill: (test: TestCluster<H>) => unknown,
 ) {
   const file = await exportAfter(createHost(), fill);
-  const report = await rehearse({ host: createHost(), file, strict: true });
+  const report = await rehearse({ host: createHost(), file });
   expect(report.warnings).toBeUndefined();
+  // Only the chat and the ticket shop have collections of their own.
+  expect(report.notTried.join()).not.toMatch(/items in "(?!history|sales)/);
   expect(report.tried.entities).toBeGreaterThan(0);
   return report;
 }

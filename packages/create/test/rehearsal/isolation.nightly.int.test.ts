@@ -3,7 +3,9 @@
 import { createSocket } from 'node:dgram';
 import { EventEmitter, once } from 'node:events';
 import { createServer, get } from 'node:http';
+import { connect as connectHttp2, createServer as createHttp2Server } from 'node:http2';
 import { type AddressInfo, connect } from 'node:net';
+import { promisify } from 'node:util';
 import { defineApp } from '@actor/cluster';
 import {
   ask,
@@ -18,7 +20,8 @@ import {
 import { rehearse } from '@actor/testkit';
 import { workflow, workflows } from '@actor/workflow';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { createdAt, exportAfter, failureOf, writeExport } from './exports.int.ts';
+import { findOpenConnections } from '../../../testkit/src/rehearsal/open-connections.ts';
+import { createdAt, createPath, exportAfter, failureOf, writeExport } from './exports.int.ts';
 
 const dayMs = 86_400_000;
 
@@ -67,56 +70,87 @@ test.each([
   expect([causes[0]?.ids.toSorted(), attempts, server.seen.connections]).toEqual([['ada', 'bob'], 2, 0]);
 });
 
-test('a connection from before the rehearsal sends nothing', async () => {
-  const { port, seen } = await startServer();
-  const socket = connect(port, '127.0.0.1').on('error', () => {});
-  await once(socket, 'connect');
-  const send = () =>
-    new Promise((resolve, reject) =>
-      socket.write('GET / HTTP/1.0\r\n\r\n', (error) => (error ? reject(error) : resolve(undefined))),
-    );
-  expect((await failureOf(rehearseStep(send))).causes).toContainEqual(
-    expect.objectContaining({ kind: 'network' }),
-  );
-  expect([socket.destroyed, seen.requests]).toEqual([true, 0]);
+test('a connection that stays open keeps a rehearsal from starting, whatever its protocol, unless it is allowed', async () => {
+  let requests = 0;
+  const server = createHttp2Server((_, response) => ((requests += 1), response.end()));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const { port } = server.address() as AddressInfo;
+  const session = connectHttp2(`http://127.0.0.1:${port}`);
+  onTestFinished(() => (session.destroy(), promisify(server.close).call(server)));
+  await once(session, 'connect');
+  // An idle connection of a pool doesn't keep the process alive.
+  session.unref();
+  const send = () => once(session.request().end().resume(), 'end').then(() => {});
+  await expect(rehearseStep(send)).rejects.toMatchObject({
+    code: 'ACTOR_CONFIG_INVALID',
+    message: expect.stringContaining('was open before it started'),
+  });
+  expect(requests).toBe(0);
+  // The rest of this rehearsal would run at real speed.
+  const onProgress = (text: string) => text.startsWith('Importing') && expect.unreachable('it has started');
+  const options = { allowedHosts: [`localhost:${port}`], onProgress };
+  await expect(rehearseStep(send, options)).rejects.toThrow('it has started');
 });
 
-test('a datagram is not sent, which fails only a strict rehearsal if the code carries on', async () => {
-  using _ = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+test('so does a Unix socket, but a rehearsal waits for a connection that closes soon', async () => {
+  const path = createPath();
+  const server = createServer();
+  await once(server.listen(path), 'listening');
+  onTestFinished(() => void server.close());
+  const socket = connect(path);
+  await once(socket, 'connect');
+  const options = { host: plans(() => {}), file: exportPlan(), skipMs: 0 };
+  await expect(rehearse(options)).rejects.toThrow(`refuses the connection to ${path}`);
+  setTimeout(() => socket.destroy(), 500);
+  expect((await rehearse(options)).tried.messages).toBe(1);
+});
+
+test('a connection that is still being made counts as open, and a server without clients does not', async () => {
+  const { port } = await startServer();
+  await expect.poll(findOpenConnections).toEqual([]);
+  const socket = connect(port, 'localhost').on('error', () => {});
+  expect(findOpenConnections()).toHaveLength(1);
+  socket.destroy();
+});
+
+test('a datagram is not sent, which fails the rehearsal even if the code carries on', async () => {
   const [server, client] = [createSocket('udp4'), createSocket('udp4')];
   onTestFinished(() => [server, client].forEach((socket) => socket.close()));
   await once(server.bind(0, '127.0.0.1'), 'listening');
   const first = once(server, 'message');
   const send = (text: string) => client.send(text, server.address().port, '127.0.0.1');
-  expect((await rehearseStep(() => send('inside'))).warnings).toMatchObject([
+  expect((await failureOf(rehearseStep(() => send('inside')))).causes).toMatchObject([
     { kind: 'network', steps: ['send'] },
   ]);
-  await failureOf(rehearseStep(() => send('inside'), { strict: true }));
   send('outside');
   expect(String((await first)[0])).toBe('outside');
 });
 
 test('an allowed host gets each request once, although it is slow, and another port is still refused', async () => {
   const [allowed, other] = [await startServer(200), await startServer()];
-  const options = { allowedHosts: [allowed.address], strict: true };
+  const options = { allowedHosts: [allowed.address] };
   const { runs } = await rehearseStep(() => fetch(allowed.url).then((reply) => reply.text()), options);
   expect([runs, allowed.seen.requests]).toMatchObject([[{ outcome: 'done', count: 2 }], 2]);
   await failureOf(rehearseStep(() => fetch(other.url), options));
   expect(other.seen.connections).toBe(0);
 });
 
-test('a fake in place of fetch works, and so do the connections of other code in the process', async () => {
+test('a fake in place of fetch works', async () => {
   const { url } = await startServer();
-  const realFetch = fetch;
   using _ = vi.spyOn(globalThis, 'fetch').mockResolvedValue(new Response());
+  const { runs } = await rehearseStep(() => fetch(url).then(({ ok }) => ok));
+  expect(runs).toMatchObject([{ outcome: 'done', count: 2 }]);
+});
+
+test('other code of the process can open no connection that a step could use, until the rehearsal has ended', async () => {
+  const { url, seen } = await startServer();
   const progress = new EventEmitter();
-  const rehearsal = rehearseStep(() => fetch(url).then(({ ok }) => ok), {
-    strict: true,
-    onProgress: (text: string) => text.startsWith('Importing') && progress.emit('importing'),
-  });
+  const onProgress = (text: string) => text.startsWith('Importing') && progress.emit('importing');
+  const rehearsal = failureOf(rehearseStep(() => {}, { onProgress }));
   await once(progress, 'importing');
-  expect(await (await realFetch(url)).text()).toBe('sent');
-  expect((await rehearsal).runs).toMatchObject([{ outcome: 'done', count: 2 }]);
+  await expect(fetch(url)).rejects.toMatchObject({ cause: { message: expect.stringContaining('refuses') } });
+  expect([(await rehearsal).causes, seen.connections]).toMatchObject([[{ kind: 'network', type: '' }], 0]);
+  expect(await (await fetch(url)).text()).toBe('sent');
 });
 
 const Plan = protocol('plan', { renew: tell() });

@@ -74,6 +74,7 @@ test("the test continues at the export's time with the waiting messages delivere
   expect(seen).toEqual([3, 0]);
   expect(report).toEqual({
     tried: { entities: 1, runs: 0, messages: 1 },
+    data: [expect.objectContaining({ type: 'wallet', stored: 1, changed: 1 })],
     notTried: ['dead letters that the export already had: 1'],
     causes: [],
   });
@@ -250,8 +251,7 @@ test('items are migrated if their collection is passed, and listed as left out o
     version: 2,
     migrate: (old: number) => (old < 1_099 ? old : fail('no')),
   });
-  const { causes, notTried } = await failureOf(rehearse({ host, file, collections: [Ledger] }));
-  expect(notTried).toEqual([expect.stringContaining('the shape of items in "ledger" of wallet')]);
+  const { causes } = await failureOf(rehearse({ host, file, collections: [Ledger] }));
   expect(causes).toMatchObject([
     { kind: 'unreadable', ids: ['ada'], message: expect.stringContaining('"2099"') },
   ]);
@@ -309,7 +309,7 @@ test('a step whose fake is slow runs once, and is no problem', async () => {
   expect(starts).toBe(1);
 });
 
-test('runs that a final error or a jump past their deadline cancels are no problem', async () => {
+test('runs that an expected final error cancels are no problem', async () => {
   const app = jobs(
     async (run, days) => {
       await run.sleep('wait', days * dayMs);
@@ -320,7 +320,8 @@ test('runs that a final error or a jump past their deadline cancels are no probl
   const file = await exportAfter(app, (cluster) =>
     Promise.all([0, 1, 2, 9].map((days) => cluster.app.get(`j${days}`).start(days))),
   );
-  expect(await rehearse({ host: app, file })).toMatchObject({ tried: { runs: 3 }, causes: [] });
+  const report = await rehearse({ host: app, file, expectedCancellations: ['job.declined'] });
+  expect(report).toMatchObject({ tried: { runs: 3 }, causes: [] });
 });
 
 test('runs that one change strands have one cause, even if the names of their steps differ', async () => {
@@ -344,9 +345,31 @@ test('a sample has all of a rare version and the receivers of messages, and says
       expect(await app.get('w501').ask.read()).toBe(3),
     ),
   );
-  expect(tried.entities).toBe(127);
+  expect(tried.entities).toBe(128);
   expect(causes).toMatchObject([{ version: 2, ids: ['x', 'y'] }]);
-  expect(notTried).toEqual([expect.stringMatching(/wallet \(version 1\) outside the sample.*: 875$/)]);
+  expect(notTried).toEqual([expect.stringMatching(/wallet \(version 1\) outside the sample.*: 874$/)]);
+});
+
+test('an entity outside the sample is imported and checked when something first calls it', async () => {
+  const ids = Array.from({ length: 300 }, (_, at) => `w${at}`);
+  const file = await exportAfter(host, async ({ app }) => {
+    for (const id of ids) app.get(id).tell.credit(5);
+    await app.remind('w77', 'soon', { afterMs: dayMs }, message('credit', 100));
+  });
+  const options = { file, sampleMaxBytes: 2_000, skipMs: 2 * dayMs };
+  const { tried, data, notTried } = await rehearse({ ...options, host }, async ({ app }) => {
+    expect(await app.exists('w78')).toBe(true);
+    // That is more loads than a node runs at once.
+    const balances = await Promise.all(ids.map((id) => app.get(id).ask.read()));
+    expect(new Set(balances)).toEqual(new Set([5]));
+  });
+  expect([tried.entities, notTried]).toEqual([300, []]);
+  expect(data).toMatchObject([{ stored: 300, changed: 1, run: [{ sum: { before: 1_500, after: 1_600 } }] }]);
+  const losing = wallets({ migrate: { 1: { state: () => ({ cents: NaN }) } } });
+  const { causes } = await failureOf(
+    rehearse({ ...options, host: losing }, ({ app }) => app.get('w78').ask.read()),
+  );
+  expect(causes).toMatchObject([{ kind: 'lost-value', ids: expect.arrayContaining(['w78']) }]);
 });
 
 test('ended runs do not crowd the open ones out of a sample', async () => {

@@ -5,7 +5,7 @@ import { workflow, workflows } from '@actor/workflow';
 import { expect, test } from 'vitest';
 import { exportAfter } from './exports.int.ts';
 
-test('a sample has the entity that awaits the end of each of its runs, because a run may refer to its data', async () => {
+test('a sampled rehearsal imports the entity that awaits the end of each of its runs, because a run may refer to its data', async () => {
   const Task = protocol('task', { run: ask() });
   const owner = durable(protocol('owner', { open: ask(), ended: tell<unknown>() }), {
     state: () => ({ isOpen: false }),

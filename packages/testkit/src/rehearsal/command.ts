@@ -8,10 +8,11 @@ const progressIntervalMs = 2_000;
 
 /**
  * Runs {@link rehearse} on the file that is the process's only argument, and prints the progress and the report. On a
- * terminal, the report lists 20 ids for each cause. The exit code is 1 for a problem, and 2 for an invalid argument, file or store.
+ * terminal, the report lists 20 ids for each cause. The exit code is 1 for a problem, and 2 for an invalid argument, file or store,
+ * or for an open connection. The process stays off the network until it exits.
  *
  * @example
- * await rehearseCommand({ host: app, strict: true });
+ * await rehearseCommand({ host: app });
  */
 export async function rehearseCommand<H>(
   options: Omit<RehearsalOptions<H>, 'file' | 'onProgress'>,
@@ -30,10 +31,12 @@ export async function rehearseCommand<H>(
     printedMs = performance.now();
     stderr.write(`${text}\n`);
   };
-  const report = await createReport({ ...options, file, onProgress }).catch((error: unknown) => {
-    if (!isActorError(error)) throw error;
-    refuse(error.message);
-  });
+  const report = await createReport({ ...options, file, onProgress }, { ownsProcess: true }).catch(
+    (error: unknown) => {
+      if (!isActorError(error)) throw error;
+      refuse(error.message);
+    },
+  );
   if (report === undefined) return;
   stdout.write(`${formatReport(report, stdout.isTTY ? listedIdsMax : Infinity)}\n`);
   if (report.causes.length > 0) process.exitCode = 1;

@@ -1,103 +1,245 @@
-// Has the node check one exported entity, and adds the result to the findings.
+// Checks each entity twice: as it was exported, and at the end if the run has written it. An entity that the sample lacks
+// is imported and checked when the node first reads its key, so no code ever sees it empty.
 
-import type { ClusterManager, EntityCheck } from '@actor/cluster';
-import type { ExportedEntity } from './export-sample.ts';
+import type { ClusterManager, EntityCheck, EntityCheckRequest } from '@actor/cluster';
+import { systemRuntime } from '@actor/core';
+import type { ReplayedRun } from '@actor/core/internal';
+import type { Rehearsal } from './context.ts';
+import { DataChanges } from './data-changes.ts';
+import { type ExportedEntity, toImportRequest } from './export-sample.ts';
+import { compareWithInitial, type FieldIssue, findLostValues } from './field-check.ts';
 import { describeError, keyOf } from './findings.ts';
 import { openStates } from './outcomes.ts';
-import type { Rehearsal } from './context.ts';
+import type { RehearsalData } from './report.ts';
+import type { ValuePair } from './value-pairs.ts';
 
-export async function checkEntity(
-  cluster: ClusterManager,
-  entity: ExportedEntity,
-  rehearsal: Rehearsal,
-): Promise<void> {
-  const { header, findings, collections } = rehearsal;
-  const { type, id, version } = entity;
-  try {
-    const result = await cluster.checkEntity({ type, id, collections, outlines: header.outlines?.[type] });
-    if (result === undefined && header.unhosted?.includes(type) === true)
-      return findings.skip(`entities of ${type}, which the exporting cluster did not host either`, 1);
-    if (result === undefined)
-      throw new Error('The application does not host an entity type or workflow of this name with a store.');
-    if (!result.hasState && version !== undefined) throw new Error('The store has lost the imported state.');
-    if (result.runState === 'stuck') {
-      findings.stuckBefore.add(keyOf(entity));
-      return findings.skip(`runs of ${type} that were already stuck`, 1);
+type Data = NonNullable<EntityCheck['data']>;
+
+/** An entity that the node has read, and the result of its first check. A new entity has none. */
+interface SeenEntity extends ExportedEntity {
+  first?: Pick<EntityCheck, 'revision' | 'data'> | 'unusable';
+  /** Resolves once the entity has been imported, if the sample lacked it. */
+  importing?: Promise<void> | undefined;
+}
+
+export class EntityChecks {
+  /** The runs that are open at the end, and have steps to undo. */
+  readonly undoable: ReplayedRun[] = [];
+  readonly sampled: readonly SeenEntity[];
+  readonly #rehearsal: Rehearsal;
+  readonly #getNode: () => ClusterManager;
+  readonly #seen = new Map<string, SeenEntity>();
+  readonly #changesByType = new Map<string, DataChanges>();
+  /** The fields at which the export differs from the initial state, as `type.path`. Handlers may do so too. */
+  readonly #variableFields = new Set<string>();
+  /** The key of the entity that the calling code is importing. */
+  readonly #importedKey = systemRuntime().asyncContext<string>();
+
+  constructor(rehearsal: Rehearsal, getNode: () => ClusterManager) {
+    this.#rehearsal = rehearsal;
+    this.#getNode = getNode;
+    this.sampled = rehearsal.entities;
+    for (const entity of this.sampled) this.#seen.set(keyOf(entity), entity);
+  }
+
+  get seen(): readonly SeenEntity[] {
+    return [...this.#seen.values()];
+  }
+
+  async beforeRead(key: string): Promise<void> {
+    if (this.#importedKey.get() === key) return;
+    const slash = key.indexOf('/');
+    if (this.#seen.has(key) || slash < 0) return this.#seen.get(key)?.importing;
+    const { header, reserve } = this.#rehearsal;
+    const { entity, records } = reserve.take(key) ?? {};
+    const seen: SeenEntity = {
+      type: key.slice(0, slash),
+      id: key.slice(slash + 1),
+      version: entity?.version,
+    };
+    this.#seen.set(key, seen);
+    if (records === undefined) return;
+    // An import records its progress under its id, and these don't come in the order of the file.
+    const request = toImportRequest(`${header.exportId}-${records[0]?.position}`, records);
+    await (seen.importing = this.#importedKey.run(key, () => this.checkFirst(seen, request)));
+  }
+
+  countDelivery(type: string, message: string): void {
+    const { deliveries } = this.#changesOf(type);
+    deliveries.set(message, (deliveries.get(message) ?? 0) + 1);
+  }
+
+  async checkFirst(entity: SeenEntity, request?: EntityCheckRequest['import']): Promise<void> {
+    const { header, findings, outcomes } = this.#rehearsal;
+    const { type, id, version } = entity;
+    entity.first = 'unusable';
+    try {
+      const result = await this.#check(entity, { import: request });
+      if (result === undefined && header.unhosted?.includes(type) === true)
+        return findings.skip(`entities of ${type}, which the exporting cluster did not host either`, 1);
+      if (result === undefined)
+        throw new Error(
+          'The application does not host an entity type or workflow of this name with a store.',
+        );
+      const { revision, library, data, run, refusal, indexLists, reminders = [] } = result;
+      if ((data ?? run) === undefined && version !== undefined)
+        throw new Error('The store has lost the imported state.');
+      if (run?.state === 'stuck') {
+        findings.stuckBefore.add(keyOf(entity));
+        return findings.skip(`runs of ${type} that were already stuck`, 1);
+      }
+      const isOpenRun = openStates.includes(run?.state ?? '');
+      findings.tried[isOpenRun ? 'runs' : 'entities'] += 1;
+      // The last check must replay an open run, and compute the views of an entity that has not been started.
+      entity.first = { revision: isOpenRun || request !== undefined ? '' : revision, data };
+      if (run !== undefined) outcomes.addStoredRun(run);
+      for (const { name, message, dueMs } of reminders)
+        if (dueMs === undefined) findings.skip(`reminders of ${type} that had already failed`, 1);
+        else outcomes.addStoredReminder({ type, id, name, message }, dueMs);
+      if (refusal !== undefined) findings.add({ kind: 'changed-state', type, id, message: refusal });
+      if (data !== undefined && library === undefined) this.#checkExportedData(entity, data);
+      addFailures(result, entity, this.#rehearsal);
+      if (indexLists === undefined || library !== undefined) return;
+      const lists = ['id', ...indexLists.map((list) => list.join(' + '))].join(', ');
+      findings.skip(`queries of ${type}, whose index has only these lists: ${lists}`);
+    } catch (error) {
+      findings.tried.entities += 1;
+      findings.add({ kind: 'unreadable', type, id, version, ...describeError(error) });
     }
-    findings.tried[openStates.includes(result.runState ?? '') ? 'runs' : 'entities'] += 1;
-    for (const add of [addRun, addFields, addViews, addReminders]) add(result, entity, rehearsal);
-    if (result.refusal !== undefined)
-      findings.add({ kind: 'changed-state', type, id, message: result.refusal });
-    if (result.indexLists === undefined) return;
-    const lists = ['id', ...result.indexLists.map((list) => list.join(' + '))].join(', ');
-    findings.skip(`queries of ${type}, whose index has only these lists: ${lists}`);
-  } catch (error) {
-    findings.tried.entities += 1;
-    findings.add({ kind: 'unreadable', ...entity, ...describeError(error) });
+  }
+
+  async checkLast(entity: SeenEntity): Promise<void> {
+    await entity.importing;
+    const { type, id, version, first } = entity;
+    if (first === 'unusable') return;
+    try {
+      const result = await this.#check(entity, { revision: first?.revision });
+      if (result === undefined) return;
+      const { revision, library, run, replay } = result;
+      if (run?.state !== 'stuck') addFailures(result, entity, this.#rehearsal);
+      if (replay !== undefined && replay.undos.length > 0) this.undoable.push(replay);
+      const isWritten = revision !== first?.revision;
+      const [before, after] = [first?.data, isWritten ? result.data : first.data];
+      if ((before ?? after) === undefined || library === 'helper') return;
+      const { entities, run: fields, deliveries } = this.#changesOf(type);
+      const pairs = toPairs(before, after);
+      // The messages and fields of a package's type mean nothing to the application.
+      if (library !== undefined) deliveries.clear();
+      const hasChanged = (library === undefined ? fields : new DataChanges().run).add(pairs);
+      entities.stored += Number(before !== undefined);
+      if (before === undefined) entities.created += 1;
+      else if (after === undefined) entities.deleted += 1;
+      else if (hasChanged) entities.changed += 1;
+      if (isWritten && after !== undefined && library === undefined)
+        this.#checkWrittenData(entity, after, pairs);
+    } catch (error) {
+      this.#rehearsal.findings.add({ kind: 'unreadable', type, id, version, ...describeError(error) });
+    }
+  }
+
+  report(): readonly RehearsalData[] {
+    const all = Array.from(this.#changesByType, ([type, changes]) => changes.report(type));
+    return all
+      .filter(({ stored, created }) => stored + created > 0)
+      .sort((a, b) => (a.type < b.type ? -1 : 1));
+  }
+
+  #check({ type, id }: ExportedEntity, more: Partial<EntityCheckRequest>): Promise<EntityCheck | undefined> {
+    const { header, collections = [] } = this.#rehearsal;
+    return this.#getNode().checkEntity({ type, id, collections, outlines: header.outlines?.[type], ...more });
+  }
+
+  #changesOf(type: string): DataChanges {
+    const changes = this.#changesByType.get(type) ?? new DataChanges();
+    this.#changesByType.set(type, changes);
+    return changes;
+  }
+
+  #checkExportedData(entity: ExportedEntity, { state, initial, items, migrated, changedPaths }: Data): void {
+    const { findings, collections } = this.#rehearsal;
+    const { type, id } = entity;
+    const pairs = migrated.map(({ path, before, after }): ValuePair => {
+      return { path, before: [before], after: [after], initial: path === '' ? [initial] : [] };
+    });
+    this.#changesOf(type).migrations.add(pairs);
+    const differences = compareWithInitial(state, initial);
+    for (const { path } of differences) this.#variableFields.add(`${type}.${path}`);
+    // If the exporting code had the same initial value and the same difference, the field is optional or a union.
+    const exported = compareWithInitial(migrated[0]?.path === '' ? migrated[0].before : state, initial);
+    const isNew = ({ path, found }: FieldIssue): boolean =>
+      changedPaths?.some((changed) => changed === '' || isWithin(path, changed)) !== false ||
+      !exported.some((one) => one.path === path && one.found === found);
+    this.#addIssues(entity, 'A migration', [...differences.filter(isNew), ...pairs.flatMap(findLostValues)]);
+    for (const [at, { size }] of items) {
+      const message = `The export has items in "${at}", which the option "collections" lacks. A renamed collection starts empty. If the application still declares this one, or has dropped it on purpose, add it to that option.`;
+      if (collections === undefined)
+        findings.skip(`the migration of items in "${at}" of ${type}, without the option "collections"`, size);
+      else if (collections.every(({ name }) => name !== at))
+        findings.add({ kind: 'collection', type, id, at, message });
+    }
+  }
+
+  /** Handlers often store a nested union or an `undefined` on purpose, so only the certain issues count. */
+  #checkWrittenData(entity: ExportedEntity, { state, initial }: Data, pairs: readonly ValuePair[]): void {
+    const differences = compareWithInitial(state, initial).filter(
+      ({ path }) => !this.#variableFields.has(`${entity.type}.${path}`),
+    );
+    const issues = [...differences, ...pairs.flatMap(findLostValues)].filter(({ isCertain }) => isCertain);
+    this.#addIssues(entity, 'The run', issues);
+  }
+
+  #addIssues({ type, id, version }: ExportedEntity, author: string, issues: readonly FieldIssue[]): void {
+    const { findings, optionalFields } = this.#rehearsal;
+    const step = author === 'The run' ? 'Check the handlers that it has called' : 'Add a migrate step for it';
+    for (const { kind, path: at, found } of new Map(issues.map((one) => [one.path, one])).values()) {
+      const name = at === '' || at.startsWith('[') ? `${type}${at}` : `${type}.${at}`;
+      if (optionalFields.some((field) => isWithin(name, field))) continue;
+      const advice = {
+        'missing-field': `The state lacks this field of the initial state. ${step}. If a state may lack it`,
+        'changed-type': `The state has ${found}. ${step}. If both types are valid`,
+        'lost-value': `${author} has set this to ${found}. Check the names that it reads. If that value is valid`,
+      }[kind];
+      findings.add({ kind, type, id, version, at, message: `${advice}, add "${name}" to optionalFields.` });
+    }
   }
 }
 
-function addRun({ run, mismatch }: EntityCheck, { type, id }: ExportedEntity, rehearsal: Rehearsal): void {
+const isWithin = (path: string, outer: string): boolean =>
+  path === outer || path.startsWith(`${outer}.`) || path.startsWith(`${outer}[`);
+
+/** Pairs the state and each collection. */
+function toPairs(before: Data | undefined, after: Data | undefined): readonly ValuePair[] {
+  const pair = (path: string, read: (data: Data) => unknown, initial: ValuePair['initial']): ValuePair => {
+    return { path, before: before ? [read(before)] : [], after: after ? [read(after)] : [], initial };
+  };
+  const names = new Set([...(before?.items.keys() ?? []), ...(after?.items.keys() ?? [])]);
+  return [
+    pair('', ({ state }) => state, [(after ?? before)?.initial]),
+    ...Array.from(names, (name) => pair(name, ({ items }) => items.get(name) ?? new Map(), [])),
+  ];
+}
+
+/** Adds what the node has found out about a run, the views and the reminders. */
+function addFailures(result: EntityCheck, { type, id, version }: ExportedEntity, rehearsal: Rehearsal): void {
   const { findings, outcomes } = rehearsal;
-  if (run !== undefined) outcomes.addStoredRun(run);
-  if (mismatch !== undefined)
-    findings.add({
-      kind: 'stuck',
-      type,
-      id,
-      step: mismatch.step,
-      code: 'WORKFLOW_CHANGED',
-      message: mismatch.why,
-    });
+  const { run, replay, library, views = [], reminders = [] } = result;
+  if (replay?.mismatch !== undefined) {
+    const { step, why: message } = replay.mismatch;
+    findings.add({ kind: 'stuck', type, id, step, code: 'WORKFLOW_CHANGED', message });
+  }
+  for (const step of replay?.undos ?? []) outcomes.addUndo({ type, id, step });
   for (const at of run?.unknownMessages ?? []) {
     const message = `The run has accepted the message "${at}" and not yet read it, but its protocol has no such message.`;
-    findings.suspect({ kind: 'unread-message', type, id, at, message });
+    findings.add({ kind: 'unread-message', type, id, at, message });
   }
-}
-
-function addFields({ fields = [] }: EntityCheck, entity: ExportedEntity, rehearsal: Rehearsal): void {
-  const { findings, optionalFields } = rehearsal;
-  for (const { kind, path: at, found, isCertain } of fields) {
-    const name = at === '' || at.startsWith('[') ? `${entity.type}${at}` : `${entity.type}.${at}`;
-    const covers = (field: string): boolean =>
-      name === field || name.startsWith(`${field}.`) || name.startsWith(`${field}[`);
-    if (optionalFields.some(covers)) continue;
-    const advice = {
-      'missing-field': 'Add a migrate step that sets this field of the initial state. If a state may lack it',
-      'changed-type': `The state has ${found}. Add a migrate step that converts it. If both types are valid`,
-      'lost-value': `A migration has set this to ${found}. Check the names that it reads. If that value is valid`,
-    }[kind];
-    const problem = { kind, ...entity, at, message: `${advice}, add "${name}" to optionalFields.` };
-    if (isCertain) findings.add(problem);
-    else findings.suspect(problem);
-  }
-}
-
-function addViews({ views = [] }: EntityCheck, entity: ExportedEntity, { findings }: Rehearsal): void {
   for (const { name: at, outcome, error } of views)
-    if (outcome === 'failed') findings.add({ kind: 'view', ...entity, at, ...describeError(error) });
-    else if (outcome === 'skipped')
-      findings.skip(`the view "${at}" of ${entity.type}, which may need parameters or a user`);
-}
-
-function addReminders(
-  { reminders = [] }: EntityCheck,
-  { type, id }: ExportedEntity,
-  rehearsal: Rehearsal,
-): void {
-  const { findings, outcomes } = rehearsal;
-  for (const { name, message: at, dueMs, error } of reminders) {
-    if (dueMs === undefined) findings.skip(`reminders of ${type} that had already failed`, 1);
-    else outcomes.addStoredReminder({ type, id, name, message: at }, dueMs);
+    if (outcome === 'failed') findings.add({ kind: 'view', type, id, version, at, ...describeError(error) });
+    else if (outcome === 'skipped' && library === undefined)
+      findings.skip(`the view "${at}" of ${type}, which may need parameters or a user`);
+  for (const { name, message: at, error } of reminders) {
     if (error === undefined) continue;
     const { code, message: why } = describeError(error);
-    findings.add({
-      kind: 'reminder',
-      type,
-      id,
-      at,
-      code,
-      message: `The reminder "${name}" can't be delivered: ${why}`,
-    });
+    const message = `The reminder "${name}" can't be delivered: ${why}`;
+    findings.add({ kind: 'reminder', type, id, at, code, message });
   }
 }

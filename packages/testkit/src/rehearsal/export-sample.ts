@@ -1,9 +1,11 @@
 // Reads an export into memory, because a simulation can't wait for a file. A large export is sampled. Each group of
-// entities gets an equal share of the limit, so a rare type or version is read in full.
+// entities gets an equal share of the limit, so a rare type or version is read in full. The others go to the reserve.
 
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
+import type { ImportRequest } from '@actor/cluster';
 import { ExportFileError, type ExportHeader, type FileRecord, readRecords } from '@actor/core/internal';
+import type { EntityReserve } from './entity-reserve.ts';
 import type { Findings } from './findings.ts';
 
 export interface ExportedEntity {
@@ -17,7 +19,8 @@ export interface ExportSample {
   readonly header: ExportHeader;
   readonly createdMs: number;
   readonly entities: readonly ExportedEntity[];
-  readonly records: readonly FileRecord[];
+  /** The import empties this list. */
+  readonly records: FileRecord[];
 }
 
 /** The fields that the sample depends on. The import validates them later. */
@@ -30,26 +33,39 @@ interface Fields {
 /** The state of a run, or one of its changes. */
 interface RunPart {
   readonly summary?: { readonly state?: string };
-  readonly parent?: { readonly id?: string; readonly onEnd?: { readonly type?: string } };
 }
 
 /** Even a tiny entity takes time and memory. */
 const entityMinBytes = 1_000;
 
-export async function readSample(file: string, maxBytes: number, findings: Findings): Promise<ExportSample> {
+export function toImportRequest(exportId: string, lines: readonly FileRecord[]): ImportRequest {
+  // The check reports each entity of a type that is not hosted.
+  const optionalTypes = [...new Set(lines.map(({ type }) => type))];
+  return {
+    exportId,
+    digest: 'rehearsal',
+    attemptId: 'rehearsal',
+    replace: false,
+    isCheck: false,
+    optionalTypes,
+    lines,
+  };
+}
+
+export async function readSample(
+  file: string,
+  maxBytes: number,
+  findings: Findings,
+  reserve: EntityReserve,
+): Promise<ExportSample> {
   if (!(await stat(file)).isFile()) throw new ExportFileError('It is not a regular file.');
   const groups = new Map<string, { bytes: number; share: number; credit: number }>();
-  const receivers = new Set<string | undefined>();
   let header!: ExportHeader;
   const onWarning = (warning: string): void => findings.skip(`data that the export lacks. ${warning}`);
   const all = readRecords(createReadStream(file), (found) => (header = found), onWarning);
-  let hasAwaitedRuns = false;
-  for await (const { last, group, bytes, awaitedBy } of readEntities(all)) {
-    hasAwaitedRuns ||= awaitedBy !== undefined;
-    receivers.add(last.receiver);
+  for await (const { group, bytes } of readEntities(all))
     if (group !== undefined)
       groups.set(group, { bytes: bytes + (groups.get(group)?.bytes ?? 0), share: 1, credit: 0 });
-  }
   const createdMs = /^\d{4}-.*(Z|[+-]\d\d:\d\d)$/.test(header.createdAt) ? Date.parse(header.createdAt) : NaN;
   if (Number.isNaN(createdMs))
     throw new ExportFileError('"createdAt" in the header must be an ISO 8601 time with a time zone.');
@@ -64,30 +80,20 @@ export async function readSample(file: string, maxBytes: number, findings: Findi
     leftBytes -= group.share * group.bytes;
   }
   const isSampled = [...groups.values()].some(({ share }) => share < 1);
-  async function* select() {
-    for (const group of groups.values()) group.credit = 0;
-    for await (const one of readEntities(readRecords(createReadStream(file)))) {
-      const { last, group = '', bytes } = one;
-      const quota = groups.get(group);
-      let isKept = !isSampled || !['reply', 'remembered', 'deleted-keys'].includes(last.record);
-      if (quota !== undefined) {
-        isKept = quota.credit >= 0 || receivers.has(`${last.type}/${last.id}`);
-        quota.credit += bytes * (quota.share - Number(isKept));
-      }
-      yield { ...one, isKept };
-    }
-  }
-  // A run sends its end to the entity that has started it, and a chat's run can't be replayed without its chat.
-  if (isSampled && hasAwaitedRuns)
-    for await (const { isKept, awaitedBy } of select()) if (isKept) receivers.add(awaitedBy);
-
   const sample = { header, createdMs, entities: [] as ExportedEntity[], records: [] as FileRecord[] };
-  for await (const { last, records, entity, group, isKept } of select()) {
-    if (!isKept && group !== undefined)
-      findings.skip(`entities of ${group} outside the sample, which look new to their callers`, 1);
+  const again = readEntities(readRecords(createReadStream(file)));
+  for await (const { last, records, bytes, entity, group = '' } of again) {
+    const quota = groups.get(group);
+    let isKept = !isSampled || !['reply', 'remembered', 'deleted-keys'].includes(last.record);
+    if (quota !== undefined) {
+      isKept = quota.credit >= 0;
+      quota.credit += bytes * (quota.share - Number(isKept));
+    }
     if (last.receiver === '$dead') findings.skip('dead letters that the export already had', 1);
     else if (isKept) for (const record of records) sample.records.push(record);
-    if (isKept && entity !== undefined) sample.entities.push(entity);
+    if (entity === undefined) continue;
+    if (isKept) sample.entities.push(entity);
+    else reserve.add({ entity, group, records });
   }
   return sample;
 }
@@ -119,11 +125,5 @@ function describeEntity({ type, id = '', text }: FileRecord) {
     runState === 'cancelled' ||
     [reminders?.value].flat().some((one) => one?.name === '');
   const group = `${type} (version ${version ?? 1}${isExpiring ? ', expiring' : ''})`;
-  const parent = parts.findLast((part) => part?.parent?.onEnd !== undefined)?.parent;
-  return {
-    entity: { type, id, version },
-    // Pages are never sampled, because a run can't be replayed without its own.
-    group: type.startsWith('workflow-pages-') ? undefined : group,
-    awaitedBy: parent && `${parent.onEnd?.type}/${parent.id}`,
-  };
+  return { entity: { type, id, version }, group };
 }

@@ -1,24 +1,22 @@
-// Keeps the code of a rehearsal off the network. It guards the sockets of Node.js, which `fetch` and database drivers
-// use, so a fake that replaces `fetch` still works. The sockets of other code in the process are not affected.
-// The guard outlives its rehearsal, because a client may retry or flush on a real timer after the report is complete.
+// Keeps a rehearsal off the network. It starts only in a process without open connections, and while it runs, no code of
+// that process can open one. So no protocol or pool has a way out, and a fake that replaces `fetch` still works.
+// Afterwards, the rehearsal's own code is still refused, because a client may retry or flush on a real timer.
 
 import { Socket as DatagramSocket } from 'node:dgram';
 import { Socket } from 'node:net';
-import { type Interceptor, type Runtime, systemRuntime } from '@actor/core';
+import { ActorError, type Interceptor, type Runtime, systemRuntime } from '@actor/core';
 import { aboutEntity } from '@actor/core/internal';
+import { pause } from '@actor/core/plugin';
 import type { GlobalPatch } from '../global-guard.ts';
 import { type Findings, keyOf, type Problem } from './findings.ts';
+import { findOpenConnections, formatTarget, isNamedBy, type Target } from './open-connections.ts';
 
 type Caller = Pick<Problem, 'type' | 'id' | 'at' | 'step'>;
 
-/** A host and a port, or the path of a Unix socket. */
-interface Target {
-  readonly host: string;
-  readonly port?: unknown;
-}
-
 /** How long the clock stays at real speed after the last connection has closed, while its data is still being read. */
 const realTimeTailMs = 500;
+/** How long to wait for earlier connections to close. `fetch` keeps an idle one for four seconds. */
+const closeWait = { count: 25, ms: 200 };
 
 export class NetworkGuard {
   readonly #allowedHosts: readonly string[];
@@ -27,9 +25,8 @@ export class NetworkGuard {
   /** The entities and runs that have tried to use the network, as `type/id`. */
   readonly #refused = new Set<string>();
   /** The open connections to allowed hosts. */
-  readonly #connections = new Set<Socket>();
-  /** The addresses to which the allowed names have resolved. A TLS socket on top of a connection doesn't know its name. */
-  readonly #allowedAddresses = new Set<string>();
+  #connectionCount = 0;
+  #coversProcess = true;
   #runtime: Runtime | undefined;
   #pacedRuntime: Runtime | undefined;
 
@@ -53,31 +50,48 @@ export class NetworkGuard {
       owner: Socket.prototype,
       key: 'connect',
       isPermanent: true,
+      coversProcess: () => this.#coversProcess,
       intercept: (_, self, args) => this.#connect(self as Socket, args),
     },
-    // A connection may have been opened before the rehearsal, as by a pool.
-    ...['_write', '_writev'].map((key): GlobalPatch => ({
-      owner: Socket.prototype,
-      key,
-      isPermanent: true,
-      intercept: (_, self, args) => this.#write(self as Socket, args.at(-1) as (error: Error) => void),
-    })),
     {
       owner: DatagramSocket.prototype,
       key: 'send',
       isPermanent: true,
+      coversProcess: () => this.#coversProcess,
       intercept: (_, self, args) => this.#send(self as DatagramSocket, args),
     },
   ];
 
+  /** Call it once the patches are in place. @throws {@link ActorError} ACTOR_CONFIG_INVALID for a connection that is not allowed. */
+  async requireNoConnection(): Promise<void> {
+    let open = findOpenConnections();
+    for (let count = 0; open.length > 0 && count < closeWait.count; count++) {
+      await pause(systemRuntime(), closeWait.ms);
+      open = findOpenConnections();
+    }
+    for (const ends of open) {
+      // An allowed fake may listen in this process, and its end of a connection is then the local one.
+      const named = await Promise.all(ends.map((end) => isNamedBy(this.#allowedHosts, end)));
+      const host = ends[0] === undefined ? 'a host that has not replied' : formatTarget(ends[0]);
+      if (!named.includes(true))
+        throw new ActorError(
+          'ACTOR_CONFIG_INVALID',
+          `A rehearsal refuses the connection to ${host}, which was open before it started and could carry its data. Close that connection first, or add its host to allowedHosts.`,
+        );
+    }
+    // Nothing tells when these close.
+    this.#connectionCount += open.length;
+  }
+
   /** Sets the runtime of the node's current process. */
   follow(runtime: Runtime): void {
     this.#runtime = runtime;
-    if (this.#connections.size > 0) this.#pace();
+    if (this.#connectionCount > 0) this.#pace();
   }
 
-  /** Releases the rehearsal's data. Later connections are still refused, but not reported. */
-  detach(): void {
+  /** Releases the rehearsal's data. Later connections of its code are still refused, but not reported. */
+  detach(coversProcess: boolean): void {
+    this.#coversProcess = coversProcess;
     this.#findings = this.#runtime = this.#pacedRuntime = undefined;
     this.#refused.clear();
   }
@@ -89,8 +103,9 @@ export class NetworkGuard {
   #connect(socket: Socket, args: readonly unknown[]): Socket | undefined {
     const target = readConnectTarget(args);
     if (this.#isAllowed(target)) {
-      socket.once('connect', () => this.#allowedAddresses.add(formatTarget(remoteOf(socket))));
-      this.#track(socket);
+      this.#connectionCount += 1;
+      socket.once('close', () => (this.#connectionCount -= 1));
+      this.#pace();
       return undefined;
     }
     // A failed connection reports its error later too, when the caller has added its listeners.
@@ -98,19 +113,6 @@ export class NetworkGuard {
     Reflect.set(socket, 'connecting', true);
     process.nextTick(() => socket.destroy(error));
     return socket;
-  }
-
-  #write(socket: Socket, fail: (error: Error) => void): true | undefined {
-    // A pipe, such as the standard output, has no address. Nor has a socket that is still connecting.
-    if (socket.remoteAddress === undefined) return undefined;
-    const remote = remoteOf(socket);
-    const named = { ...remote, host: (Reflect.get(socket, '_host') as string | null) ?? remote.host };
-    if (this.#isAllowed(named) || this.#allowedAddresses.has(formatTarget(remote))) {
-      this.#track(socket);
-      return undefined;
-    }
-    fail(this.#refuse(named));
-    return true;
   }
 
   #send(socket: DatagramSocket, args: readonly unknown[]): true | undefined {
@@ -130,14 +132,8 @@ export class NetworkGuard {
     const host = formatTarget(target);
     const message = `A rehearsal refuses the connection to ${host}. Pass a fake for this service, or add "${host}" to allowedHosts.`;
     this.#refused.add(keyOf(caller));
-    this.#findings?.suspect({ kind: 'network', ...caller, message });
+    this.#findings?.add({ kind: 'network', ...caller, message });
     return new Error(message);
-  }
-
-  #track(socket: Socket): void {
-    if (!this.#connections.has(socket)) socket.once('close', () => this.#connections.delete(socket));
-    this.#connections.add(socket);
-    this.#pace();
   }
 
   /** Slows the simulated clock to real speed. Otherwise a step would time out and repeat while its request is in flight. */
@@ -149,16 +145,11 @@ export class NetworkGuard {
     const tick = (idleMs: number): void => {
       if (idleMs > realTimeTailMs) return void (this.#pacedRuntime = undefined);
       Atomics.wait(neverChanged, 0, 0, 1);
-      runtime.after(1, () => tick(this.#connections.size > 0 ? 0 : idleMs + 1));
+      runtime.after(1, () => tick(this.#connectionCount > 0 ? 0 : idleMs + 1));
     };
     tick(0);
   }
 }
-
-const formatTarget = ({ host, port }: Target): string =>
-  port === undefined ? host : `${host}:${Number(port)}`;
-
-const remoteOf = ({ remoteAddress: host = '', remotePort: port }: Socket): Target => ({ host, port });
 
 /** Reads the arguments of `socket.connect`, which `net.connect` passes as one array. */
 function readConnectTarget(args: readonly unknown[]): Target {

@@ -1,27 +1,58 @@
 // Receives what the application's code does on the node of a rehearsal. The library reports each failure explicitly. Of
 // a log line, only the level and the logger decide what it means, because the application can log any fields.
 
-import { type Logger, silentLogger } from '@actor/core';
-import type { ObservedFailure, ObservedReminder, ObservedRun, WorkObserver } from '@actor/core/internal';
+import { type Interceptor, type Logger, silentLogger } from '@actor/core';
+import {
+  aboutEntity,
+  type ObservedFailure,
+  type ObservedReminder,
+  type ObservedRun,
+  type WorkObserver,
+} from '@actor/core/internal';
 import { originalError, messageOf } from '@actor/core/plugin';
+import type { EntityChecks } from './entity-checks.ts';
 import { describeError, keyOf } from './findings.ts';
 import type { NetworkGuard } from './network-guard.ts';
 import type { Rehearsal } from './context.ts';
 
-/** Observes one process. */
 export class NodeObserver implements WorkObserver {
+  phase: 'import' | 'check' | 'run' | 'undo' = 'import';
+  readonly #checks: EntityChecks;
   readonly #rehearsal: Rehearsal;
   readonly #guard: NetworkGuard;
   /** The errors that the library has reported. It also logs them. */
   readonly #reported = new WeakSet<object>();
-  /** False during the import, whose node runs none of the application's work. */
-  readonly #isRecording: boolean;
 
-  constructor(rehearsal: Rehearsal, guard: NetworkGuard, isRecording: boolean) {
+  constructor(rehearsal: Rehearsal, checks: EntityChecks, guard: NetworkGuard) {
     this.#rehearsal = rehearsal;
+    this.#checks = checks;
     this.#guard = guard;
-    this.#isRecording = isRecording;
   }
+
+  /** The import runs none of the application's work. The last phase cancels runs, which may rightly fail other code. */
+  get #isRecording(): boolean {
+    return this.phase === 'check' || this.phase === 'run';
+  }
+
+  readonly interceptor: Interceptor = {
+    handle: ({ recipient, name }, next) => {
+      const { entities: type } = aboutEntity(recipient);
+      if (type !== undefined && this.#isRecording) this.#checks.countDelivery(type, name);
+      return next();
+    },
+    step: async ({ workflow: type, runId: id, kind, name: step }, next) => {
+      const answer = await next();
+      if (kind !== 'undo') return;
+      const { findings, outcomes } = this.#rehearsal;
+      outcomes.markUndoTried({ type, id, step });
+      if (this.phase === 'undo' && 'error' in answer)
+        findings.add({ kind: 'undo', type, id, step, ...describeError(answer.error) });
+    },
+  };
+
+  readonly beforeRead = async (key: string): Promise<void> => {
+    if (this.phase !== 'import') await this.#checks.beforeRead(key);
+  };
 
   onFailure({ type = '', id = '', at, step, error }: ObservedFailure): void {
     if (!this.#isRecording) return;
@@ -30,10 +61,11 @@ export class NodeObserver implements WorkObserver {
   }
 
   onReminder(reminder: ObservedReminder): void {
-    this.#rehearsal.outcomes.updateReminder(reminder);
+    if (this.#isRecording) this.#rehearsal.outcomes.updateReminder(reminder);
   }
 
   onRun(run: ObservedRun): void {
+    if (!this.#isRecording) return;
     const { findings, outcomes } = this.#rehearsal;
     const { type, id, state, step, error = { message: 'The run is stuck.' } } = run;
     outcomes.updateRun(run);

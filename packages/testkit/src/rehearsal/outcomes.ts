@@ -2,7 +2,13 @@
 
 import type { ObservedReminder, ObservedRun } from '@actor/core/internal';
 import { keyOf, type Problem } from './findings.ts';
-import { type RehearsalOutcome, type RehearsalReport, reminderOutcomes, runOutcomes } from './report.ts';
+import {
+  formatCounts,
+  type RehearsalOutcome,
+  type RehearsalReport,
+  reminderOutcomes,
+  runOutcomes,
+} from './report.ts';
 
 type RunOutcome = (typeof runOutcomes)[number];
 type ReminderOutcome = (typeof reminderOutcomes)[number];
@@ -16,18 +22,30 @@ interface Entry<O> {
 
 type ReminderName = Pick<ObservedReminder, 'type' | 'id' | 'name' | 'message'>;
 
+interface Undo {
+  readonly type: string;
+  readonly id: string;
+  readonly step: string;
+}
+
 export const openStates: readonly string[] = ['running', 'queued', 'waiting', 'sleeping'];
 
 const runKeyOf = (run: ObservedRun): string => JSON.stringify([run.type, run.id, run.token]);
 const reminderKeyOf = ({ type, id, name }: ReminderName): string => JSON.stringify([type, id, name]);
+const undoKeyOf = ({ type, id, step }: Undo): string => JSON.stringify([type, id, step]);
 
 export class Outcomes {
   /** The last state of each run. */
   readonly #runs = new Map<string, ObservedRun>();
   /** The runs whose cancellation the export already had, by the same key. */
   readonly #cancelledBefore = new Map<string, ObservedRun>();
-  /** The due time of each reminder, until a delivery has an outcome. */
-  readonly #reminders = new Map<string, ReminderName & { readonly status: number | 'fired' | 'failed' }>();
+  /** The due time of each reminder until a delivery has an outcome, and the number of its successful deliveries. */
+  readonly #reminders = new Map<
+    string,
+    ReminderName & { readonly status: number | 'fired' | 'failed'; readonly firedCount: number }
+  >();
+  /** The undos of the steps that open runs have finished, and null for each undo that has run. */
+  readonly #undos = new Map<string, Undo | null>();
 
   addStoredRun(run: ObservedRun): void {
     if (run.cancellation !== undefined) this.#cancelledBefore.set(runKeyOf(run), run);
@@ -39,14 +57,30 @@ export class Outcomes {
   }
 
   addStoredReminder(reminder: ReminderName, dueMs: number): void {
-    this.#reminders.set(reminderKeyOf(reminder), { ...reminder, status: dueMs });
+    this.#reminders.set(reminderKeyOf(reminder), { ...reminder, status: dueMs, firedCount: 0 });
   }
 
   updateReminder(reminder: ObservedReminder): void {
-    this.#reminders.set(reminderKeyOf(reminder), {
-      ...reminder,
-      status: reminder.hasFailed ? 'failed' : 'fired',
-    });
+    const { hasFailed } = reminder;
+    const firedCount = (this.#reminders.get(reminderKeyOf(reminder))?.firedCount ?? 0) + Number(!hasFailed);
+    const status = hasFailed ? 'failed' : 'fired';
+    this.#reminders.set(reminderKeyOf(reminder), { ...reminder, status, firedCount });
+  }
+
+  addUndo(undo: Undo): void {
+    if (!this.#undos.has(undoKeyOf(undo))) this.#undos.set(undoKeyOf(undo), undo);
+  }
+
+  markUndoTried(undo: Undo): void {
+    this.#undos.set(undoKeyOf(undo), null);
+  }
+
+  /** Returns a line for each workflow. The name of a step may contain an id, so the lists are cut. */
+  describeUntriedUndos(): readonly string[] {
+    const untried = [...this.#undos.values()].flatMap((undo) =>
+      undo === null ? [] : { type: undo.type, outcome: '', detail: `"${undo.step}"`, count: 1 },
+    );
+    return tally([], untried).map(({ type, details }) => `these undos of ${type}: ${formatCounts(details)}`);
   }
 
   /**
@@ -73,10 +107,13 @@ export class Outcomes {
     const runs = tally(runOutcomes, [...this.#runs.values()].flatMap(describeRun));
     const reminders = tally(
       reminderOutcomes,
-      Array.from(this.#reminders.values(), ({ type, message, status }): Entry<ReminderOutcome> => {
-        const outcome = typeof status === 'string' ? status : status > nowMs ? 'not-due' : 'not-fired';
-        return { type, outcome, detail: `"${message}"`, count: 1 };
-      }),
+      [...this.#reminders.values()].flatMap(
+        ({ type, message, status, firedCount }): Entry<ReminderOutcome>[] => {
+          const fired = { type, outcome: 'fired', detail: `"${message}"`, count: firedCount } as const;
+          const outcome = typeof status === 'string' ? status : status > nowMs ? 'not-due' : 'not-fired';
+          return outcome === 'fired' ? [fired] : [fired, { ...fired, outcome, count: 1 }];
+        },
+      ),
     );
     return { ...(runs.length > 0 && { runs }), ...(reminders.length > 0 && { reminders }) };
   }

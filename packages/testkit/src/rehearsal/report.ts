@@ -6,11 +6,13 @@ export interface RehearsalCause {
    * - `unreadable`: the entity can't be loaded or started.
    * - `changed-state`: the initial state has changed without a `migrate` step, so the deploy would be refused.
    * - `missing-field`, `changed-type`: the state differs from the initial state.
-   * - `lost-value`: a migration has produced `undefined`, `NaN` or an invalid date.
+   * - `lost-value`: a migration or the run has produced `undefined`, `NaN` or an invalid date.
+   * - `collection`: the export has items in a collection that the option `collections` lacks.
    * - `view`: a view throws, or its value doesn't match its schema.
    * - `reminder`, `unread-message`: the protocol doesn't accept a stored reminder, or a message that a run has yet to read.
    * - `dead-letter`, `undelivered`: an outbox message has failed, or still waits.
    * - `stuck`, `cancelled`: the state of a run.
+   * - `undo`: an undo has failed when the rehearsal cancelled the runs that were still open.
    * - `network`: the code has tried to use the network.
    * - `error`: any other failure of the application's code, or a logged error.
    * - `logged`: a warning in an entity's log. It is never a problem.
@@ -21,6 +23,7 @@ export interface RehearsalCause {
     | 'missing-field'
     | 'changed-type'
     | 'lost-value'
+    | 'collection'
     | 'view'
     | 'reminder'
     | 'unread-message'
@@ -28,6 +31,7 @@ export interface RehearsalCause {
     | 'undelivered'
     | 'stuck'
     | 'cancelled'
+    | 'undo'
     | 'network'
     | 'error'
     | 'logged';
@@ -57,6 +61,34 @@ export interface RehearsalOutcome<O extends string = string> {
   readonly details: Readonly<Record<string, number>>;
 }
 
+/** The values at one path of an entity type, such as `cents`, `lines[].price` or, in a dictionary, `debts.*`. */
+export interface RehearsalField {
+  readonly path: string;
+  readonly changed: number;
+  readonly added: number;
+  readonly removed: number;
+  /** The changes of a value's type, such as `string to number`. */
+  readonly kinds: readonly string[];
+  /** The sums of all numbers at this path, changed or not. Absent if there are none. */
+  readonly sum?: { readonly before: number; readonly after: number } | undefined;
+}
+
+/** What a rehearsal has done to the entities of one type. For a package's type, it only counts them. */
+export interface RehearsalData {
+  readonly type: string;
+  /** The number of entities that came from the export with a state. */
+  readonly stored: number;
+  readonly changed: number;
+  readonly created: number;
+  readonly deleted: number;
+  /** How often each message has reached its handler. */
+  readonly deliveries: Readonly<Record<string, number>>;
+  /** The fields of the states, events and items that were migrated. */
+  readonly migrations: readonly RehearsalField[];
+  /** The fields of all states and items, between their migration and the end. */
+  readonly run: readonly RehearsalField[];
+}
+
 export const runOutcomes = ['done', 'cancelled', 'stuck', 'open'] as const;
 export const reminderOutcomes = ['fired', 'failed', 'not-due', 'not-fired'] as const;
 
@@ -67,15 +99,16 @@ export interface RehearsalReport {
   /** The runs that were open in the export, or have started since. Absent if there are none. */
   readonly runs?: readonly RehearsalOutcome<'done' | 'cancelled' | 'stuck' | 'open'>[] | undefined;
   /**
-   * The reminders of the export, and later ones that became due. `not-fired` is one whose time passed without a
+   * The reminders of the export, and later ones that became due. `fired` counts each delivery. `not-fired` is one whose time passed without a
    * delivery, usually because a handler removed or replaced it. Absent if there are none.
    */
   readonly reminders?: readonly RehearsalOutcome<'fired' | 'failed' | 'not-due' | 'not-fired'>[] | undefined;
+  readonly data: readonly RehearsalData[];
   /** Says what the rehearsal has left out. */
   readonly notTried: readonly string[];
   /** The problems, which fail the rehearsal. */
   readonly causes: readonly RehearsalCause[];
-  /** The findings that `strict` would treat as problems, and the entities' logged warnings. Absent if there are none. */
+  /** The warnings that the entities have logged. Absent if there are none. */
   readonly warnings?: readonly RehearsalCause[] | undefined;
 }
 
@@ -91,6 +124,12 @@ const outcomeLabels: Readonly<Record<string, string>> = {
 
 const formatList = (all: readonly string[], countMax: number): string =>
   `${all.slice(0, countMax).join(', ')}${all.length > countMax ? ', …' : ''}`;
+
+export const formatCounts = (counts: Readonly<Record<string, number>>): string =>
+  formatList(
+    Object.entries(counts).map(([name, count]) => `${name} (${formatCount(count)})`),
+    listedIdsMax,
+  );
 
 /** Ids and messages come from the application's users, and must not control the terminal. */
 const toText = (lines: readonly string[]): string =>
@@ -117,18 +156,42 @@ function* outcomeLines(
   const totalOf = (outcome: string): number =>
     groups.reduce((sum, group) => sum + (group.outcome === outcome ? group.count : 0), 0);
   yield `${title}: ${outcomes.map((outcome) => describe(outcome, totalOf(outcome))).join(', ')}.`;
-  for (const { type, outcome, count, details } of groups) {
-    const parts = Object.entries(details).map(([detail, share]) => `${detail} (${formatCount(share)})`);
-    yield `  ${type}: ${describe(outcome, count)}${parts.length > 0 ? ': ' : ''}${formatList(parts, listedIdsMax)}`;
-  }
+  for (const { type, outcome, count, details } of groups)
+    yield [`  ${type}`, describe(outcome, count), formatCounts(details)].filter(Boolean).join(': ');
 }
 
-export const formatWarnings = (warnings: readonly RehearsalCause[]): string =>
-  toText([...causeLines(warnings, '', listedIdsMax)]);
+const formatChanges = (counts: Readonly<Record<string, number>>): readonly string[] =>
+  Object.entries(counts).flatMap(([what, count]) => (count > 0 ? `${formatCount(count)} ${what}` : []));
+
+/** @param showsUnchanged - true if the reader expects changes */
+function* fieldLines(
+  author: string,
+  fields: readonly RehearsalField[],
+  showsUnchanged: boolean,
+): Iterable<string> {
+  const unchanged: string[] = [];
+  for (const { path, changed, added, removed, kinds, sum } of fields) {
+    const counts = formatChanges({ changed, added, removed });
+    const sums = sum ? [`sum from ${formatCount(sum.before)} to ${formatCount(sum.after)}`] : [];
+    if (counts.length === 0) unchanged.push(path || 'the state');
+    else yield `    ${author}: ${path || 'the state'}: ${[...counts, ...kinds, ...sums].join(', ')}`;
+  }
+  if (showsUnchanged && unchanged.length > 0)
+    yield `    ${author} has not changed: ${formatList(unchanged, listedIdsMax)}`;
+}
+
+function* dataLines({ type, stored, changed, created, deleted, ...more }: RehearsalData): Iterable<string> {
+  const deliveries = formatCounts(more.deliveries);
+  const changes = formatChanges({ changed, created, deleted }).join(', ') || 'none changed';
+  yield `  ${type}: ${formatCount(stored)} stored, ${changes}`;
+  yield* fieldLines('migrate', more.migrations, false);
+  if (deliveries !== '') yield `    deliveries: ${deliveries}`;
+  yield* fieldLines('the run', more.run, deliveries !== '');
+}
 
 /** @param idsMax - how many ids and other messages to list for each cause */
 export function formatReport(report: RehearsalReport, idsMax: number): string {
-  const { tried, runs, reminders, notTried, causes, warnings = [] } = report;
+  const { tried, runs, reminders, data, notTried, causes, warnings = [] } = report;
   const hasOpenRuns = runs?.some(({ outcome }) => outcome === 'open') === true;
   const doubts = warnings.length === 0 ? '' : `, but has ${formatCount(warnings.length)} warning(s)`;
   return toText([
@@ -137,6 +200,7 @@ export function formatReport(report: RehearsalReport, idsMax: number): string {
     `Tried ${formatCount(tried.entities)} entities, ${formatCount(tried.runs)} open runs and ${formatCount(tried.messages)} waiting messages.`,
     ...outcomeLines('Runs', runOutcomes, runs),
     ...outcomeLines('Reminders', reminderOutcomes, reminders),
+    ...(data.length > 0 ? ['Data:', ...data.flatMap((one) => [...dataLines(one)])] : []),
     ...(hasOpenRuns ? ['Left out the later steps of the runs that are still open'] : []),
     ...notTried.map((what) => `Left out ${what}`),
     causes.length === 0 ? `The rehearsal found no problem${doubts}.` : 'The rehearsal failed.',

@@ -21,7 +21,13 @@ import type { EntityTypeConfig } from '../context/entity-options.ts';
 import { findEarlierStamp } from '../queries/earlier-stamp.ts';
 import { EntityState } from '../persistence/entity-state.ts';
 import type { StateFormat } from '../persistence/state-format.ts';
-import { describeChanges, draftMigration, findChanges, type Outline } from '../persistence/state-outline.ts';
+import {
+  describeChanges,
+  draftMigration,
+  findChanges,
+  type Outline,
+  type OutlineChange,
+} from '../persistence/state-outline.ts';
 import { outlineOfState } from '../persistence/state-sample.ts';
 import type { StoreAdapter } from '../persistence/store-adapter.ts';
 import { findOmittedTypes, hasStates } from './omitted-types.ts';
@@ -131,10 +137,15 @@ export class TypeRecord {
   describeMismatch(outlines: unknown): string | undefined {
     const { type, config } = this.#options;
     const version = stateVersionOf(config);
-    const [recorded, outline] = [(outlines as RecordContent['outlines'])?.[version], this.#ownOutline];
-    const changes = recorded && outline ? findChanges(recorded, outline) : [];
+    const changes = this.findChangesSince(outlines, version) ?? [];
     if (changes.length === 0) return undefined;
     return `The state of "${type}" has changed without a migrate step: ${describeChanges(changes)}. Add this step to "migrate" in its definition, and fill in the values: ${draftMigration(version, changes)}`;
+  }
+
+  /** Returns how `state()` differs from its outline for a state version, or undefined if either is unknown. */
+  findChangesSince(outlines: unknown, version: number): readonly OutlineChange[] | undefined {
+    const [recorded, outline] = [(outlines as RecordContent['outlines'])?.[version], this.#ownOutline];
+    return recorded && outline && findChanges(recorded, outline);
   }
 
   get #ownOutline(): Outline | undefined {

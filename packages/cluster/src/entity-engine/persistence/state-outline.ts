@@ -1,7 +1,7 @@
 // The outline of an entity type's initial state: the names of its fields and the kinds of their values, at any depth.
 // It holds no values, so times and random numbers don't affect it. Type records store outlines as JSON.
 
-import { dataKind } from '@actor/core/internal';
+import { kindOfValue } from '@actor/core/internal';
 
 export interface Outline {
   /** Such as `number`, `null`, `date`, `object` or `array`. `any` matches every outline. */
@@ -27,13 +27,6 @@ const depthMax = 8;
 /** An object with more keys is a dictionary. */
 const fieldsMax = 256;
 const changesShownMax = 10;
-
-export function kindOfValue(value: unknown): string {
-  if (value === null) return 'null';
-  if (typeof value !== 'object') return typeof value;
-  const kind = dataKind(value);
-  return kind === 'leaf' ? ('byteLength' in value ? 'bytes' : 'date') : kind;
-}
 
 /** Returns what the values have in common. A key that starts with a digit, such as a date, is data and not a field. */
 export function outlineOf(values: readonly unknown[], depth = 0): Outline {

@@ -4,8 +4,8 @@ import { app } from './app.ts';
 import { payments } from './payments.ts'; // #if workflow
 
 // #if workflow
-const checks = { strict: true, expectedCancellations: ['order.declined'] };
-await rehearseCommand({ host: (cluster, store) => app(cluster, store, { payments }), ...checks });
+const expectedCancellations = ['order.declined'];
+await rehearseCommand({ host: (cluster, store) => app(cluster, store, { payments }), expectedCancellations });
 // #else
-await rehearseCommand({ host: app, strict: true });
+await rehearseCommand({ host: app });
 // #end

@@ -5,8 +5,8 @@ import { payments } from './payments.ts'; // #if workflow
 
 const db = fakePostgres();
 // #if workflow
-const checks = { strict: true, expectedCancellations: ['order.declined'] };
-await rehearseCommand({ host: (cluster) => app(cluster, db.state, { db, payments }), ...checks });
+const expectedCancellations = ['order.declined'];
+await rehearseCommand({ host: (cluster) => app(cluster, db.state, { db, payments }), expectedCancellations });
 // #else
-await rehearseCommand({ host: (cluster) => app(cluster, db.state, { db }), strict: true });
+await rehearseCommand({ host: (cluster) => app(cluster, db.state, { db }) });
 // #end
