@@ -7,7 +7,7 @@ import { type App, app } from '../src/app.ts';
 import type { StripeEvent } from '../src/protocols.ts';
 import type { Services } from '../src/services.ts';
 
-const [minute, day] = [60_000, 86_400_000];
+const day = 86_400_000;
 const secret = `whsec_${'a'.repeat(32)}`;
 
 type Post = { endpoint: string; type: string; sequence: number; atMs: number; signedMs: number };
@@ -24,10 +24,6 @@ function createBilling(t: TestCluster<App>, fakes: Fakes) {
     addEndpoint: (id: string, tenant = 'acme') =>
       t.app.tenants.get(tenant).ask.setEndpoint({ id, url: `http://127.0.0.1/${id}`, secret }),
     postsTo: (endpoint: string) => fakes.posts.filter((post) => post.endpoint === endpoint),
-    /** Skips one day at a time, so that each day's work is done on that day. */
-    skipDays: async (count: number) => {
-      for (let skipped = 0; skipped < count; skipped++) await t.skip(day);
-    },
   };
 }
 
@@ -42,12 +38,11 @@ function withBilling(body: (billing: ReturnType<typeof createBilling>) => Promis
   const db = fakePostgres();
   const fakes: Fakes = { charges: new Map(), posts: [], responses: new Map() };
   const host = (cluster: Parameters<typeof app>[0]) => {
-    const now = () => cluster.system.runtime.wallMs();
     const services: Services = {
       db,
       messages: () => Promise.resolve([]),
       charge({ id }, card, key) {
-        fakes.charges.set(key, { invoice: id, card, atMs: now() });
+        fakes.charges.set(key, { invoice: id, card, atMs: Date.now() });
         const status = card === 'pm_declined' ? 'declined' : card === 'pm_bank' ? 'processing' : 'succeeded';
         return Promise.resolve({ id: `pi_${fakes.charges.size}`, status });
       },
@@ -56,7 +51,7 @@ function withBilling(body: (billing: ReturnType<typeof createBilling>) => Promis
           new URL(url).pathname.slice(1),
           Number(headers['webhook-timestamp']) * 1_000,
         ];
-        fakes.posts.push({ ...(JSON.parse(text) as Post), endpoint, atMs: now(), signedMs });
+        fakes.posts.push({ ...(JSON.parse(text) as Post), endpoint, atMs: Date.now(), signedMs });
         const response = fakes.responses.get(endpoint) ?? 200;
         await sleepOn(cluster, response === 'hang' ? day : 10, signal);
         return Number(response);
@@ -65,30 +60,34 @@ function withBilling(body: (billing: ReturnType<typeof createBilling>) => Promis
     return app(cluster, db.state, services);
   };
   const expectedErrors = [/status 503/, /"post" timed out/, /withinMs has passed/];
-  return testCluster({ host, standalone: true, expectedErrors }, (t) => body(createBilling(t, fakes)));
+  const startAt = new Date('2028-01-01');
+  return testCluster({ host, standalone: true, startAt, expectedErrors }, (t) =>
+    body(createBilling(t, fakes)),
+  );
 }
 
-test('a subscription from 31 January is billed once on the last day of each month, until it is cancelled', () =>
-  withBilling(async ({ t, charges, subscribe, subscription }) => {
-    const year = new Date(t.now()).getUTCFullYear() + 1;
-    const monthEnds = [1, 2, 3, 4].map((month) => Date.UTC(year, month, 0));
-    await subscribe('ada', { trialEndMs: monthEnds[0] });
-    for (const endMs of monthEnds) {
-      await t.skip(endMs - minute - t.now());
-      await t.skip(minute);
-    }
-    await subscription('ada').cancel();
+test('a subscription from 31 January is billed on the last day of each month for a year, until it is cancelled', () =>
+  withBilling(async ({ t, charges, posts, subscribe, subscription, addEndpoint }) => {
+    const monthEnds = Array.from({ length: 12 }, (_, month) => Date.UTC(2028, month + 1, 0));
+    const customers = ['ada', 'bob', 'cy', 'dee', 'eve'];
+    await addEndpoint('main');
+    for (const id of customers) await subscribe(id, { trialEndMs: monthEnds[0] });
+    await t.skip(366 * day);
+
+    const chargedAt = [...charges.values()].map(({ atMs }) => atMs - (atMs % 1_000));
+    expect(chargedAt).toEqual(monthEnds.flatMap((ms) => customers.map(() => ms)));
+    expect(posts.filter(({ type }) => type === 'invoice.paid')).toHaveLength(60);
+    for (const id of customers) await subscription(id).cancel();
     await t.skip(40 * day);
-    expect([...charges.values()].map(({ atMs }) => atMs - (atMs % day))).toEqual(monthEnds);
+    expect(charges.size).toBe(60);
   }));
 
 test('a declined card is charged on days 0, 3, 7 and 14, and then the subscription ends', () =>
-  withBilling(async ({ t, charges, posts, subscribe, addEndpoint, skipDays }) => {
+  withBilling(async ({ t, charges, posts, subscribe, addEndpoint }) => {
     await addEndpoint('main');
     const startMs = t.now();
     await subscribe('ada', { card: 'pm_declined' });
-    await t.sleep(5_000);
-    await skipDays(15);
+    await t.skip(15 * day);
     expect([...charges.values()].map(({ atMs }) => Math.floor((atMs - startMs) / day))).toEqual([
       0, 3, 7, 14,
     ]);
@@ -122,14 +121,13 @@ test("Stripe's events may be repeated for three days, and arrive in any order", 
   }));
 
 test('an endpoint that is down is retried with fresh signatures for three days, and is then removed', () =>
-  withBilling(async ({ t, responses, subscribe, addEndpoint, postsTo, skipDays }) => {
+  withBilling(async ({ t, responses, subscribe, addEndpoint, postsTo }) => {
     responses.set('down', 503).set('gone', 410).set('back', 503);
     for (const id of responses.keys()) await addEndpoint(id);
     await subscribe('ada');
-    await t.sleep(5_000);
-    await skipDays(1);
+    await t.skip(day);
     responses.delete('back');
-    await skipDays(3);
+    await t.skip(3 * day);
     await subscribe('bob');
     await t.sleep(5_000);
 

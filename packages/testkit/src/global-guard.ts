@@ -1,6 +1,7 @@
 // Replaces global functions while a simulation runs. Only the calls of that simulation's code are intercepted. For all
 // other code the functions behave as usual.
 
+import { systemRuntime } from '@actor/core';
 import type { AsyncContext } from '@actor/core/plugin';
 import type { SimulatedRuntime } from '@actor/core/testkit';
 
@@ -22,22 +23,27 @@ export interface GlobalPatch {
 /** The property that a patched global replaces, and the patches that share it, because simulations may run concurrently. */
 interface PatchInfo {
   readonly before: PropertyDescriptor | undefined;
-  readonly patches: Map<GlobalPatch, readonly AsyncContext<true>[]>;
+  readonly patches: Map<GlobalPatch, AsyncContext<unknown>>;
 }
 
 const infoByReplacement = new WeakMap<GlobalFunction, PatchInfo>();
 
 export class GlobalGuard {
   readonly #patches: readonly GlobalPatch[];
-  readonly #contexts: AsyncContext<true>[] = [];
+  readonly #context = systemRuntime().asyncContext<SimulatedRuntime>();
 
   constructor(patches: readonly GlobalPatch[]) {
     this.#patches = patches;
   }
 
+  /** The guarded process that the calling code belongs to. */
+  get runtime(): SimulatedRuntime | undefined {
+    return this.#context.get();
+  }
+
   /** Runs `body` with the globals patched, and restores all but the permanent ones afterwards, even if it throws. */
   async runGuarded<T>(body: () => Promise<T>): Promise<T> {
-    for (const patch of this.#patches) install(patch).patches.set(patch, this.#contexts);
+    for (const patch of this.#patches) install(patch).patches.set(patch, this.#context);
     try {
       return await body();
     } finally {
@@ -47,9 +53,7 @@ export class GlobalGuard {
 
   /** Guards all code that runs on the runtime from now on. Returns a function that runs other code under the same guard. */
   guardRuntime(runtime: SimulatedRuntime): <R>(body: () => R) => R {
-    const context = runtime.asyncContext<true>();
-    this.#contexts.push(context);
-    const within = <R>(body: () => R): R => context.run(true, body);
+    const within = <R>(body: () => R): R => this.#context.run(runtime, body);
     runtime.surround(within);
     return within;
   }
@@ -61,7 +65,7 @@ function install({ owner, key, construct }: GlobalPatch): PatchInfo {
   if (installed !== undefined) return installed;
   const info: PatchInfo = { before: Object.getOwnPropertyDescriptor(owner, key), patches: new Map() };
   const findPatch = (): GlobalPatch | undefined => {
-    for (const [patch, contexts] of info.patches) if (contexts.some((one) => one.get())) return patch;
+    for (const [patch, context] of info.patches) if (context.get() !== undefined) return patch;
     for (const patch of info.patches.keys()) if (patch.coversProcess?.() === true) return patch;
     return undefined;
   };

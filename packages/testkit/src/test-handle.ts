@@ -24,6 +24,15 @@ export interface DeployOptions<H = unknown> {
   readonly nodes?: readonly string[] | undefined;
 }
 
+/** The options of {@link TestCluster.skip}. */
+export interface SkipOptions {
+  /**
+   * How many events the skip may simulate, such as timers and messages between nodes. It ends a skip that would take hours.
+   * @defaultValue 2_000_000
+   */
+  readonly eventsMax?: number | undefined;
+}
+
 /** The options of {@link TestCluster.drainOutbox}. */
 export interface DrainOutboxOptions {
   /**
@@ -63,17 +72,18 @@ export interface TestCluster<H> {
    * belongs to its node's process, so take refs from `app` again after a crash or a deploy.
    */
   readonly app: H;
-  /** Returns the simulated time, in milliseconds since 1970. */
+  /** Returns the simulated time, in milliseconds since 1970. `Date` has the same time. */
   readonly now: () => number;
   /** Lets `ms` of simulated time pass. Everything that becomes due runs on time. Use it for minutes. */
   readonly sleep: (ms: number) => Promise<void>;
   /**
-   * Sets all clocks forward by `ms` at once, and then sleeps for 15 seconds. Use it for hours or days. Reminders and
-   * workflow timers that have become due fire late, as they do after an outage. Other timers, such as those of a gateway, advance
-   * only by the 15 seconds. The nodes keep their leases, so running handlers and steps continue. For hundreds of
-   * calls, set `standalone`.
+   * Lets `ms` pass like `sleep`, but jumps from one due time of the application to the next. Use it for hours or years.
+   * Reminders, timers, retries and expiries run in order and on time. The timers of a gateway and its clients, and the
+   * timeouts of calls, don't count the jumps. Resolves when the work that was due at the end has finished, or after 15
+   * more seconds.
+   * @throws {@link ActorError} ACTOR_ASSERTION after `eventsMax`, which names the time reached and the next due work.
    */
-  readonly skip: (ms: number) => Promise<void>;
+  readonly skip: (ms: number, options?: SkipOptions) => Promise<void>;
   /**
    * Lets simulated time pass until every outbox message has been handled or has become a dead letter, including the
    * messages that those handlers send. It doesn't wait for reminders, or for the steps of a run that a message starts.
@@ -114,6 +124,10 @@ export const deployOptions: OptionTable<DeployOptions<never>, keyof DeployOption
   gateway: { rule: rules.callable },
   appVersion: { rule: rules.text() },
   nodes: { rule: rules.listOf(rules.string) },
+});
+
+export const skipOptions: OptionTable<SkipOptions> = new OptionTable({
+  eventsMax: { rule: rules.whole(1), default: 2_000_000 },
 });
 
 export const drainOutboxOptions: OptionTable<DrainOutboxOptions> = new OptionTable({

@@ -1,11 +1,19 @@
 // Finds the outbox messages that a test waits for, and describes them for its error messages.
 
-import type { StateStore } from '@actor/core';
+import type { DeliveryFailure, StateStore } from '@actor/core';
 import type { QueueHead, StateQueue } from '@actor/core/plugin';
 
 const deadLetterReceiver = '$dead';
 const describedReceiversMax = 10;
 const listedReceiversMax = 100;
+
+/** The last two fields are those of a dead letter. */
+const parseContent = (content: Uint8Array) =>
+  JSON.parse(new TextDecoder().decode(content)) as {
+    readonly name?: string;
+    readonly receiver?: string;
+    readonly failure?: DeliveryFailure<Readonly<Record<string, unknown>>>;
+  };
 
 /** Returns false for dead letters, and for the requests that remove deduplication keys and replies hours later. */
 const isAwaited = ({ receiver }: QueueHead): boolean =>
@@ -34,7 +42,7 @@ export async function describeWaiting(queue: StateQueue): Promise<readonly strin
   const lines: string[] = [];
   for (const { receiver, count } of heads.slice(0, describedReceiversMax))
     for (const { content, sender, attempts } of await queue.read(receiver, { limit: 1, maxBytes: 1 })) {
-      const { name = 'cleanup' } = JSON.parse(new TextDecoder().decode(content)) as { name?: string };
+      const { name = 'cleanup' } = parseContent(content);
       lines.push(
         `${receiver} has ${count} message(s). The oldest is "${name}" from ${sender}, with ${attempts} failed attempt(s).`,
       );
@@ -42,4 +50,20 @@ export async function describeWaiting(queue: StateQueue): Promise<readonly strin
   if (heads.length > lines.length)
     lines.push(`${heads.length - lines.length} more receiver(s) have messages.`);
   return lines;
+}
+
+/** Returns the sender, the message, the receiver and the reason of each dead letter. The queues must be in memory. */
+export async function describeDeadLetters(stores: readonly StateStore[]): Promise<readonly string[]> {
+  const all = { limit: Number.MAX_SAFE_INTEGER, maxBytes: Number.MAX_SAFE_INTEGER };
+  const letters = await Promise.all(
+    stores.flatMap(({ queue }) => queue?.read(deadLetterReceiver, all) ?? []),
+  );
+  return letters.flat().map(({ sender, content }) => {
+    const { name, receiver, failure } = parseContent(content);
+    const reason =
+      failure?.reason === 'refused'
+        ? `was refused with "${failure.name}" ${JSON.stringify(failure.details)}`
+        : `failed with ${failure?.code}: ${failure?.message}`;
+    return `"${name}" from ${sender} to ${receiver} ${reason}`;
+  });
 }

@@ -138,6 +138,7 @@ export const contents = {
 
     'testkit/test-cluster-options.ts testClusterOptions': '`testCluster()`',
     'testkit/test-handle.ts deployOptions': '`test.deploy()`',
+    'testkit/test-handle.ts skipOptions': '`test.skip()`',
     'testkit/test-handle.ts drainOutboxOptions': '`test.drainOutbox()`',
     'testkit/test-handle.ts withCrashesOptions': '`test.withCrashes()`',
     'testkit/client/test-client.ts testClientOptions': '`testClient()`',

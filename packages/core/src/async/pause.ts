@@ -5,7 +5,7 @@ import type { Runtime } from '../runtime/runtime.ts';
 
 /** Resolves after `ms`, or as soon as one of the signals aborts; it never rejects. */
 export function pause(
-  runtime: Runtime,
+  runtime: Pick<Runtime, 'after'>,
   ms: number,
   ...signals: readonly (AbortSignal | undefined)[]
 ): Promise<void> {

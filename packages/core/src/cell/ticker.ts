@@ -4,6 +4,7 @@
 
 import { onAbort } from '../abort.ts';
 import type { Runtime, Timer } from '../runtime/runtime.ts';
+import { applicationClockOf, type TimerClock } from '../runtime/time-skipping.ts';
 import type { Timers } from './timers.ts';
 
 export interface TickerOptions {
@@ -16,7 +17,7 @@ export interface TickerOptions {
 const doneResult: IteratorResult<number> = { value: undefined, done: true };
 
 export class Ticker implements AsyncIterableIterator<number>, Timer {
-  readonly #runtime: Runtime;
+  readonly #clock: TimerClock;
   readonly #everyMs: number;
   readonly #timers: Timers | undefined;
   readonly #startMs: number;
@@ -28,10 +29,10 @@ export class Ticker implements AsyncIterableIterator<number>, Timer {
 
   /** @throws {@link ActorError} ACTOR_TIMERS_FULL if the actor already has `timersMax` timers. */
   constructor({ runtime, everyMs, signal, timers }: TickerOptions) {
-    this.#runtime = runtime;
+    this.#clock = applicationClockOf(runtime);
     this.#everyMs = everyMs;
     this.#timers = timers;
-    this.#startMs = runtime.monotonicMs();
+    this.#startMs = this.#clock.monotonicMs();
     this.#hasEnded = signal.aborted;
     if (this.#hasEnded) return;
     timers?.add(this);
@@ -66,13 +67,13 @@ export class Ticker implements AsyncIterableIterator<number>, Timer {
 
   /** The number of the most recent tick that is due. */
   get #latestTick(): number {
-    return Math.floor((this.#runtime.monotonicMs() - this.#startMs) / this.#everyMs);
+    return Math.floor((this.#clock.monotonicMs() - this.#startMs) / this.#everyMs);
   }
 
   #scheduleNextTick(): void {
     this.#tickNumber = Math.max(this.#tickNumber + 1, this.#latestTick);
     const dueMs = this.#startMs + this.#tickNumber * this.#everyMs;
-    this.#timer = this.#runtime.after(Math.max(0, dueMs - this.#runtime.monotonicMs()), () => {
+    this.#timer = this.#clock.after(Math.max(0, dueMs - this.#clock.monotonicMs()), () => {
       this.#timer = undefined;
       // A late tick replaces the ticks that were missed.
       this.#tickNumber = Math.max(this.#tickNumber, this.#latestTick);

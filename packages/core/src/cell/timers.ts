@@ -8,6 +8,7 @@
 import type { Headers, Message } from '../contract/envelope.ts';
 import { timersFullError } from '../contract/caller-errors.ts';
 import type { Runtime, Timer } from '../runtime/runtime.ts';
+import { type TimerClock, timerClockOf } from '../runtime/time-skipping.ts';
 
 export interface TimersOptions {
   readonly runtime: Runtime;
@@ -145,6 +146,7 @@ export class Timers {
 export class ActorTimer implements Timer {
   readonly spec: TimerSpec;
   readonly #timers: Timers;
+  readonly #clock: TimerClock;
   readonly #startMs: number;
   /** The number of the tick that is scheduled next. */
   #nextTickNumber = 0;
@@ -155,7 +157,8 @@ export class ActorTimer implements Timer {
   constructor(timers: Timers, spec: TimerSpec) {
     this.spec = spec;
     this.#timers = timers;
-    this.#startMs = timers.runtime.monotonicMs();
+    this.#clock = timerClockOf(timers.runtime, spec.body);
+    this.#startMs = this.#clock.monotonicMs();
     this.#scheduleNextTick();
   }
 
@@ -170,7 +173,7 @@ export class ActorTimer implements Timer {
   }
 
   get #elapsedMs(): number {
-    return this.#timers.runtime.monotonicMs() - this.#startMs;
+    return this.#clock.monotonicMs() - this.#startMs;
   }
 
   // Ticks are aligned to the start time, so that a late tick doesn't shift later ones. Missed ticks are
@@ -181,7 +184,7 @@ export class ActorTimer implements Timer {
     this.#nextTickNumber =
       this.#nextTickNumber === 0 ? 1 : Math.max(this.#nextTickNumber, Math.floor(elapsedMs / ms)) + 1;
     const waitMs = Math.max(0, this.#nextTickNumber * ms - elapsedMs);
-    this.#runtimeTimer = this.#timers.runtime.after(waitMs, () => this.#fire());
+    this.#runtimeTimer = this.#clock.after(waitMs, () => this.#fire());
   }
 
   #fire(): void {

@@ -4,6 +4,7 @@
 import type { ActorError } from '../errors.ts';
 import { handlerTimeoutError } from '../contract/caller-errors.ts';
 import type { Runtime, Timer } from '../runtime/runtime.ts';
+import { timeoutClockOf } from '../runtime/time-skipping.ts';
 
 export interface HandlerDeadlineOptions {
   readonly runtime: Runtime;
@@ -20,7 +21,7 @@ export class HandlerDeadline {
 
   constructor(handler: PromiseLike<unknown>, { runtime, timeoutMs, onPassed }: HandlerDeadlineOptions) {
     this.result = new Promise((resolve, reject) => {
-      this.#timer = runtime.after(timeoutMs, () => {
+      this.#timer = timeoutClockOf(runtime).after(timeoutMs, () => {
         const error = handlerTimeoutError(timeoutMs);
         this.hasPassed = true;
         // The rejection comes first, so that the actor sees it before the aborted handler continues.

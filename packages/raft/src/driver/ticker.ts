@@ -2,6 +2,7 @@
 // suspended. After a pause, ticks are delivered after the queued messages. Otherwise the node would start an
 // election against a leader whose heartbeats it has not read yet.
 import type { Runtime, Timer } from '@actor/core';
+import { momentOf } from '@actor/core/plugin';
 
 export interface TickerOptions {
   readonly runtime: Runtime;
@@ -49,7 +50,7 @@ export class Ticker {
     const { runtime, tickMs, pauseMs, tick, onPause } = this.#options;
     const elapsedMs = runtime.monotonicMs() - this.#lastTickDueMs;
     // Check the wall clock too, because the monotonic clock may stop while the machine is suspended.
-    const wallMs = runtime.wallMs() - this.#lastTickWallMs;
+    const wallMs = momentOf(runtime).wallMs - this.#lastTickWallMs;
     if (Math.max(elapsedMs, wallMs) > pauseMs) {
       this.#recordTick(runtime.monotonicMs());
       onPause();
@@ -68,7 +69,7 @@ export class Ticker {
 
   #recordTick(tickedMs: number): void {
     this.#lastTickDueMs = tickedMs;
-    this.#lastTickWallMs = this.#options.runtime.wallMs();
+    this.#lastTickWallMs = momentOf(this.#options.runtime).wallMs;
   }
 
   #scheduleNextTick(): void {

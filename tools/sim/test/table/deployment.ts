@@ -58,7 +58,7 @@ export class Deployment {
     configByHost.set(this.host, { ...this.#memory, ...mode });
   }
 
-  /** Ends each lease by making it `ms` older, which `test.skip` doesn't. The wall clocks stay as they are. */
+  /** Ends each lease by making it `ms` older, which `jumpClocks` doesn't. The wall clocks stay as they are. */
   endLeases(ms: number): void {
     this.#removeEndedProcesses();
     for (const { cluster } of this.#processes) {

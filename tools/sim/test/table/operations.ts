@@ -1,5 +1,6 @@
 // The columns of the table. Each operation follows the manual, while the users of all rows keep calling.
 import { messageOf } from '@actor/core/plugin';
+import { jumpClocks } from '../../../../packages/testkit/test/clock-jump.ts';
 import type { Cell, CellContext, Period } from './cell.ts';
 import { Database } from './database.ts';
 import type { Operator } from './operator.ts';
@@ -45,7 +46,7 @@ export const operations: Readonly<Record<OperationName, Operation>> = {
     interruptsCalls: true,
     async run({ test, deployment, random }) {
       await test.deploy(deployment.hostEarlier);
-      await (random.chance(0.5) ? test.sleep(5_000) : test.skip(600_000));
+      await (random.chance(0.5) ? test.sleep(5_000) : jumpClocks(test, 600_000));
       await test.deploy(deployment.host);
     },
   },
@@ -60,7 +61,7 @@ export const operations: Readonly<Record<OperationName, Operation>> = {
       await test.sleep(random.below(8_000));
       // The leases end, as they would if the store were also the consensus.
       deployment.endLeases(30_000);
-      await test.skip(30_000);
+      await jumpClocks(test, 30_000);
       database.isDown = false;
     },
   },
@@ -158,11 +159,11 @@ export const operations: Readonly<Record<OperationName, Operation>> = {
     title: '40 idle days, and then a retry',
     async run(column) {
       await forEachCell(column, (cell) => cell.stopCalls());
-      for (const days of [2, 3]) await column.test.skip(days * dayMs);
+      for (const days of [2, 3]) await jumpClocks(column.test, days * dayMs);
       await forEachCell(column, async (cell) => {
         for (const user of users) await cell.repeat(cell.callsOf(user).at(-1)!, false);
       });
-      for (const days of [3, 32]) await column.test.skip(days * dayMs);
+      for (const days of [3, 32]) await jumpClocks(column.test, days * dayMs);
       await forEachCell(column, async (cell) => {
         for (const user of users) await cell.repeat(cell.callsOf(user).at(-1)!, true);
         cell.startCalls();

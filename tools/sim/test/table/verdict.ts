@@ -2,6 +2,7 @@
 // names. No message waits, no erased user's data remains, and the idle store stops growing.
 import assert from 'node:assert/strict';
 import { messageOf } from '@actor/core/plugin';
+import { jumpClocks } from '../../../../packages/testkit/test/clock-jump.ts';
 import type { Cell } from './cell.ts';
 import { type Column, dayMs, operations, selectedUsers } from './operations.ts';
 
@@ -26,7 +27,7 @@ export async function judgeDaysLater(column: Column): Promise<void> {
 /** One increase proves no growth, because a recurring job can take a snapshot, or be in the middle of its work. */
 async function assertStoreStopsGrowing({ test, deployment }: Column): Promise<void> {
   const measureLater = async (): Promise<number> => {
-    await test.skip(2 * dayMs);
+    await jumpClocks(test, 2 * dayMs);
     return (await deployment.database.readRecords('without events')).join('').length;
   };
   // Keys and ended runs expire in the first jump, and what their deletion leaves expires in the second.
@@ -69,7 +70,7 @@ async function awaitRecovery(column: Column, moment: Moment): Promise<void> {
     const overdueMs = test.now() - startMs - recoveryMs;
     const hasTime = ({ row }: Cell): boolean => overdueMs < (row.recoveryHours?.[operation] ?? 0) * hourMs;
     if (overdueMs < 0) await test.sleep(pollMs);
-    else if (cells.length > 0 && cells.every(hasTime)) await test.skip(hourMs);
+    else if (cells.length > 0 && cells.every(hasTime)) await jumpClocks(test, hourMs);
     else assertNone(lines.map((line) => (moment === 'soon' ? line : `${line} (days later)`)));
   }
 }

@@ -2,6 +2,7 @@
 // subset of the shards in each step.
 
 import type { Runtime, Timer } from '@actor/core';
+import { type DueWork, timeSkippings } from '@actor/core/internal';
 import type { ShardSet } from '../shards/shard-set.ts';
 import type { Activation } from './activation.ts';
 
@@ -26,6 +27,7 @@ export class IdleScan {
     this.#shards = shards;
     this.#passivateAfterMs = passivateAfterMs;
     this.#scheduleStep();
+    timeSkippings.get(runtime)?.sources.add(this);
   }
 
   get isEnabled(): boolean {
@@ -41,6 +43,31 @@ export class IdleScan {
 
   stop(): void {
     this.#timer?.cancel();
+    timeSkippings.get(this.#runtime)?.sources.delete(this);
+  }
+
+  /** Returns the time by which a scan has passivated the next entity. A test uses it to skip time. */
+  listDueWork(): readonly DueWork[] {
+    let usedMs = Infinity;
+    for (const { activations } of this.#shards.all())
+      for (const one of activations.values()) if (!one.isBusy) usedMs = Math.min(usedMs, one.lastUsedMs);
+    const inMs =
+      usedMs + this.#passivateAfterMs * (1 + 1 / idleScansPerTimeout) - this.#runtime.monotonicMs();
+    return inMs > 0 ? [{ name: 'a passivation', dueMs: this.#runtime.wallMs() + inMs }] : [];
+  }
+
+  onSkipped(ms: number): void {
+    const nowMs = this.#runtime.monotonicMs();
+    for (const { activations } of this.#shards.all())
+      for (const activation of activations.values()) {
+        activation.lastUsedMs -= ms;
+        this.#check(activation, nowMs);
+      }
+  }
+
+  #check(activation: Activation, nowMs: number): void {
+    if (activation.isBusy) activation.lastUsedMs = nowMs;
+    else if (nowMs - activation.lastUsedMs >= this.#passivateAfterMs) activation.end({ kind: 'passivated' });
   }
 
   #scheduleStep(part = 0): void {
@@ -52,9 +79,7 @@ export class IdleScan {
       const nowMs = runtime.monotonicMs();
       for (const { number, activations } of this.#shards.all()) {
         if (number % parts !== part) continue;
-        for (const activation of activations.values())
-          if (activation.isBusy) activation.lastUsedMs = nowMs;
-          else if (nowMs - activation.lastUsedMs >= passivateAfterMs) activation.end({ kind: 'passivated' });
+        for (const activation of activations.values()) this.#check(activation, nowMs);
       }
       this.#scheduleStep((part + 1) % parts);
     });

@@ -8,7 +8,7 @@
 // - A single loop reads and delivers, so no other reader can consume a message after the loop has read it.
 
 import { ActorError, type Timer } from '@actor/core';
-import { type QueuedAsk, queuedAskName } from '@actor/core/internal';
+import { applicationClockOf, type QueuedAsk, queuedAskName } from '@actor/core/internal';
 import type { MessageContent, QueuedMessage } from '@actor/core/plugin';
 import { BlockedSenders, blockedSendersMax } from './blocked-senders.ts';
 import { DeliveryOutcomes, type OutcomeOwner, toActorError } from './delivery-outcomes.ts';
@@ -311,14 +311,15 @@ export class Inbox {
     const waitMs = this.#blockedSendersOf(source).waitMs(runtime.wallMs());
     if (waitMs === Infinity) return;
     this.#sourcesToRetry.add(source);
-    const atMs = runtime.monotonicMs() + waitMs;
+    const clock = applicationClockOf(runtime);
+    const atMs = clock.monotonicMs() + waitMs;
     if (
       !this.#owner.acceptsMessages() ||
       (this.#scheduledRetry !== undefined && this.#scheduledRetry.atMs <= atMs)
     )
       return;
     this.#scheduledRetry?.timer.cancel();
-    const timer = runtime.after(waitMs + 1, () => {
+    const timer = clock.after(waitMs + 1, () => {
       const sources = [...this.#sourcesToRetry];
       this.#scheduledRetry = undefined;
       this.#sourcesToRetry.clear();

@@ -2,6 +2,7 @@
 // notifications, and finds the messages that were inserted from outside the cluster. If several nodes share a
 // store, each scans a part of the queue, in proportion to the number of shards that it owns.
 
+import { type DueWork, timeSkippings } from '@actor/core/internal';
 import { pause, queueCountMax, type QueueHead } from '@actor/core/plugin';
 import type { QueueStore } from '../persistence/store-adapter.ts';
 import { CleanupRunner } from '../collections/cleanup-runner.ts';
@@ -119,6 +120,7 @@ export class QueueScanner {
   /** Scans until the signal aborts. */
   async run(): Promise<void> {
     const { runtime, logger, signal } = this.#options;
+    timeSkippings.get(runtime)?.sources.add(this);
     while (!signal.aborted) {
       try {
         // Use the faster of the last two scans, so that a single slow one, as during a failover, doesn't delay the
@@ -130,6 +132,19 @@ export class QueueScanner {
         if (!signal.aborted) logger.debug({ err: error }, 'failed to scan the queue of a store');
       }
     }
+    timeSkippings.get(runtime)?.sources.delete(this);
+  }
+
+  /** Resolves with the oldest message of each entity. A test uses it to skip time. */
+  async listDueWork(): Promise<readonly DueWork[]> {
+    const work: DueWork[] = [];
+    for (let after: string | undefined = ''; after !== undefined;) {
+      const heads = await this.#options.store.queue.heads(after, queueHeadsPerPage, { countMax: 1 });
+      for (const { receiver, id, dueMs } of heads)
+        if (!isNonEntityKey(receiver)) work.push({ name: `the outbox message ${id} for ${receiver}`, dueMs });
+      after = heads[queueHeadsPerPage - 1]?.position;
+    }
+    return work;
   }
 
   async #scan(): Promise<void> {

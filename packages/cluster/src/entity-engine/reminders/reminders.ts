@@ -2,7 +2,7 @@
 // dispatcher. It serves both the calls of active entities and the calls on an entity handle.
 
 import { ActorError, type Headers, type Reminder } from '@actor/core';
-import { yieldIfDue } from '@actor/core/internal';
+import { type DueWork, timeSkippings, yieldIfDue } from '@actor/core/internal';
 import type { FailedReminderRequest, ReminderPage, ReminderRequest } from '@actor/core/internal';
 import { requireText } from '@actor/core/plugin';
 import type { EntityLocation, Shard } from '../shards/shard.ts';
@@ -77,6 +77,16 @@ export class Reminders implements EntityRemindersContext {
       },
     });
     this.scheduler = new ReminderScheduler({ ...common, whyUnknown, dispatcher: this.dispatcher });
+    timeSkippings.get(options.runtime)?.sources.add(this);
+  }
+
+  listDueWork(): Promise<readonly DueWork[]> {
+    return this.stores.index.listDueWork();
+  }
+
+  onSkipped(): void {
+    this.scheduler.scheduleDueReminders();
+    this.stores.index.fetchDueReminders();
   }
 
   /**
@@ -179,6 +189,7 @@ export class Reminders implements EntityRemindersContext {
   }
 
   stop(): void {
+    timeSkippings.get(this.options.runtime)?.sources.delete(this);
     this.scheduler.stop();
     this.dispatcher.stop();
     this.stores.stop();

@@ -3,7 +3,7 @@
 // future.
 
 import type { ActorError, Timer } from '@actor/core';
-import { yieldIfDue } from '@actor/core/internal';
+import { applicationClockOf, type TimerClock, yieldIfDue } from '@actor/core/internal';
 import type { Alarm } from './alarm.ts';
 import {
   correctScheduleForClockJump,
@@ -30,6 +30,7 @@ const clockJumpMinMs = 1_000;
 
 export class ReminderScheduler {
   readonly #options: ReminderSchedulerOptions;
+  readonly #clock: TimerClock;
   /** The scheduled alarms, by reminder token. */
   readonly #alarms = new Map<string, Alarm>();
   #checkTimer: Timer | undefined;
@@ -57,7 +58,8 @@ export class ReminderScheduler {
   constructor(options: ReminderSchedulerOptions) {
     const { runtime } = options;
     this.#options = options;
-    this.#clockOffsetMs = runtime.wallMs() - runtime.monotonicMs();
+    this.#clock = applicationClockOf(runtime);
+    this.#clockOffsetMs = runtime.wallMs() - this.#clock.monotonicMs();
   }
 
   /** Starts to schedule the reminders of a shard whose store has been opened. */
@@ -131,8 +133,7 @@ export class ReminderScheduler {
 
   /** How far the wall clock has jumped forward since the last check. */
   get #clockJumpMs(): number {
-    const { runtime } = this.#options;
-    return runtime.wallMs() - runtime.monotonicMs() - this.#clockOffsetMs;
+    return this.#options.runtime.wallMs() - this.#clock.monotonicMs() - this.#clockOffsetMs;
   }
 
   async #checkClockAndDueReminders(): Promise<void> {
@@ -193,7 +194,7 @@ export class ReminderScheduler {
     if (this.#isStopped || !mayActivate(alarm.shard) || isDeferred) this.#alarms.delete(alarm.token);
     else {
       this.#alarms.set(alarm.token, alarm);
-      if (waitMs > 0) alarm.timer = runtime.after(waitMs, () => this.#scheduleAlarm(alarm));
+      if (waitMs > 0) alarm.timer = this.#clock.after(waitMs, () => this.#scheduleAlarm(alarm));
       else void this.#fireAlarm(alarm);
     }
   }

@@ -1,0 +1,57 @@
+// Tests that `skip` of `testCluster` gives the application the same times as `sleep`, at a fraction of the cost.
+
+import { defineApp } from '@actor/cluster';
+import { actor, ask, durable, message, protocol, tell } from '@actor/core';
+import { sleepOn, testCluster } from '@actor/testkit';
+import { expect, test } from 'vitest';
+import { createTimedApp, timedErrors, timedEvents } from './timed-app.ts';
+
+const [hourMs, dayMs] = [3_600_000, 86_400_000];
+
+test('a skip runs every kind of due work in order and at its time', async () => {
+  const { host, readEvents } = createTimedApp();
+  await testCluster({ host, standalone: true, expectedErrors: timedErrors }, async (t) => {
+    await t.app.start();
+    await t.skip(4 * hourMs);
+  });
+  expect(readEvents()).toEqual(timedEvents);
+});
+
+test('Date follows the clock from startAt, in the test and the application, and is real afterwards', async () => {
+  const Clock = protocol('clock', { read: ask<void, number[]>() });
+  const clock = actor(Clock, { on: { read: (ctx) => [Date.now(), +new Date(), ctx.now()] } });
+  const host = defineApp((cluster) => cluster.entities(clock));
+  await testCluster({ host, standalone: true, startAt: new Date('2130-02-27') }, async (t) => {
+    await t.skip(2 * dayMs);
+    await t.crash();
+    expect(new Date().toISOString()).toMatch(/^2130-03-01T00:00:0/);
+    expect(await t.app.get('a').ask.read()).toEqual([t.now(), t.now(), Date.now()]);
+  });
+  expect(new Date().getFullYear()).toBeLessThan(2130);
+  await expect(testCluster({ host, startAt: new Date('soon') }, () => {})).rejects.toThrow('startAt');
+});
+
+test('a skip that runs out of events names the time that it has reached and the next work', async () => {
+  const Beat = protocol('beat', { start: ask(), beat: tell() });
+  const beat = durable(Beat, {
+    state: () => ({}),
+    on: { start: (ctx) => ctx.remind('beat', { cron: '* * * * *' }, message('beat')), beat() {} },
+  });
+  const host = defineApp((cluster) => cluster.entities(beat));
+  const run = testCluster({ host, standalone: true }, async (t) => {
+    await t.app.get('a').ask.start();
+    await t.skip(dayMs, { eventsMax: 500 });
+  });
+  await expect(run).rejects.toThrow(/500 events .* reached 2023-11-14T2.* a reminder of beat\/a due next/);
+});
+
+test('a skip stops for the sleeps of the test and of its fakes', async () => {
+  await testCluster({ host: (cluster) => cluster, standalone: true }, async (t) => {
+    const startMs = t.now();
+    const waits = [t.sleep(hourMs), sleepOn(t.app, 2 * hourMs), t.skip(3 * hourMs), t.skip(dayMs)];
+    const times = await Promise.all(
+      waits.map((wait) => wait.then(() => Math.floor((t.now() - startMs) / 1_000))),
+    );
+    expect(times).toEqual([3_600, 7_200, 10_800, 86_400]);
+  });
+});
