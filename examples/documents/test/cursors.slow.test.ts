@@ -54,3 +54,16 @@ test('other users see a cursor under the same id after the document has moved', 
     await cluster.sleep(1_000);
     expect(positionsSeenBy(eve)).toEqual(['bob at 8']);
   }));
+
+test('the echo of a cursor that has grown past the limit by its name closes no socket', () =>
+  withDocument(async ({ cluster, open }) => {
+    const [ada, eve] = [open('ada', 1), open('eve', 2)];
+    const frames: Uint8Array[] = [];
+    await cluster.sleep(100);
+    ada.socket.onFrame = (frame) => frames.push(frame as Uint8Array);
+    eve.sendCursor({ client: 1, clock: 1, state: { note: 'x'.repeat(1_980) } });
+    await cluster.sleep(100);
+    ada.socket.write(...frames);
+    await cluster.sleep(100);
+    expect([frames.length, ada.socket.closeCode]).toEqual([1, undefined]);
+  }));

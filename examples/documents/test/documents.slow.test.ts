@@ -1,10 +1,11 @@
 // Tests the documents on three simulated nodes.
+import { withHeaders } from '@actor/core';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import * as Y from 'yjs';
 import { seeds } from '../../../packages/testkit/test/seeds.ts';
 import { documentMaxBytes } from '../src/contract.ts';
-import { saveVersion } from '../src/server/app.ts';
-import { updateFrame } from '../src/server/frames.ts';
+import { flushFrame, updateFrame } from '../src/server/frames.ts';
+import { saveVersion } from '../src/server/versions.ts';
 import { withDocument } from './document-world.ts';
 import { bytesOf } from './simulated-nodes.ts';
 
@@ -32,7 +33,9 @@ test('a reader sees edits but makes none, a stranger sees nothing, and a revoked
     await expect(as('bob').ask.join()).rejects.toMatchObject(forbidden);
     await expect(as('eve').ask.share({ user: 'eve', access: 'editor' })).rejects.toMatchObject(forbidden);
     await expect(as('mal').ask.create('Mine')).rejects.toMatchObject(forbidden);
-    await expect(saveVersion(as('eve'))).rejects.toMatchObject(forbidden);
+    await expect(saveVersion(as('eve'), 'one', Y.encodeStateAsUpdate(eve.doc))).rejects.toMatchObject(
+      forbidden,
+    );
   }));
 
 test("a user's list follows joins, renames and the deletion, which also closes the sockets", () =>
@@ -51,7 +54,53 @@ test("a user's list follows joins, renames and the deletion, which also closes t
     await cluster.sleep(500);
     joe.reconnectIfClosed();
     await cluster.sleep(500);
-    expect([await list('joe'), await list('ada'), joe.socket.closeCode]).toEqual([[], [], 4403]);
+    expect([await list('joe'), await list('ada'), joe.socket.closeCode]).toEqual([[], [], 4404]);
+    await expect(as('joe').ask.join()).rejects.toMatchObject({ refusal: { name: 'missing' } });
+  }));
+
+test('a change that the network has delayed does not undo a later one', () =>
+  withDocument(async ({ as }) => {
+    const { ask } = withHeaders(as('ada'), { revision: String((await as('ada').ask.info()).revision) });
+    await ask.share({ user: 'bob', access: 'editor' });
+    for (const late of [
+      ask.share({ user: 'bob', access: 'none' }),
+      ask.shareLink('editor'),
+      ask.rename('Old'),
+    ].map((call) => call.catch((error: unknown) => error)))
+      expect(await late).toMatchObject({ refusal: { name: 'outdated' } });
+  }));
+
+test('removed members leave room for others, and only the latest 200 are remembered', () =>
+  withDocument(
+    async ({ as }) => {
+      const { ask } = as('ada');
+      for (let count = 0; count < 210; count++) await ask.share({ user: `gone-${count}`, access: 'none' });
+      for (let count = 3; count < 200; count++) await ask.share({ user: `user-${count}`, access: 'reader' });
+      await expect(ask.share({ user: 'joe', access: 'reader' })).rejects.toMatchObject({
+        refusal: { name: 'full' },
+      });
+      await ask.share({ user: 'bob', access: 'none' });
+      await ask.share({ user: 'joe', access: 'reader' });
+      const { members } = await ask.info();
+      expect([members.length, members[1]]).toEqual([400, { user: 'bob', role: 'none' }]);
+    },
+    { seeds: 1 },
+  ));
+
+test("a flush is answered only once the editor's updates survive a crash, and never for a reader", () =>
+  withDocument(async ({ cluster, open }) => {
+    const [ada, eve] = [open('ada'), open('eve')];
+    await cluster.sleep(500);
+    imagesOf(ada).push([bytesOf(2_000_000)]);
+    for (const editor of [ada, eve]) {
+      editor.type('last');
+      editor.socket.write(flushFrame);
+    }
+    while (ada.flushedCount === 0) await cluster.sleep(1);
+    await cluster.crash();
+    const fresh = open('bob');
+    await cluster.sleep(15_000);
+    expect([fresh.words, imagesOf(fresh).length, eve.flushedCount]).toEqual([['<last>'], 1, 0]);
   }));
 
 test('a malformed frame or update closes only its own socket, and the document still loads', () =>
@@ -87,7 +136,9 @@ test('compaction keeps the store small, a reconnect stores nothing, and a versio
     const ada = open('ada');
     ada.type('first');
     await cluster.sleep(100);
-    await saveVersion(as('bob'));
+    for (const _ of ['request', 'repeat'])
+      await saveVersion(as('bob'), 'one', Y.encodeStateAsUpdate(ada.doc));
+    expect((await as('eve').ask.info()).versions).toHaveLength(1);
     ada.text.delete(0, ada.text.length);
     for (let round = 0; round < 10; round++) {
       imagesOf(ada).push([bytesOf(round % 2 ? 600_000 : 200_000)]);

@@ -41,7 +41,7 @@ describe.skipIf(!hasChromium).each(backends)('the editor on %s', { timeout: 400_
     page.setDefaultTimeout(150_000);
     page.on('pageerror', (error) => errors.push(error));
     await page.goto(url);
-    await waitForStatus(page, 'live');
+    await waitForStatus(page, 'saved');
     return page;
   }
 
@@ -51,6 +51,8 @@ describe.skipIf(!hasChromium).each(backends)('the editor on %s', { timeout: 400_
     const address = await demo.address();
     browser = await launch();
     ann = await openTab(address);
+    await ann.selectOption('#link select', 'editor');
+    await ann.waitForSelector('#link :text("with the link can edit, even")');
     ben = await openTab(ann.url());
     await ben.waitForSelector('.ql-editor h1');
   }, 400_000);
@@ -87,7 +89,7 @@ describe.skipIf(!hasChromium).each(backends)('the editor on %s', { timeout: 400_
 
   test("editors see each other's named cursors and pasted images, and restore a version", async () => {
     await ann.click('#save');
-    await ann.waitForSelector('#versions li');
+    await ann.waitForSelector('#versions button');
     await ben.click('#editor li >> nth=-1');
     for (const key of ['End', 'Enter', 'Enter']) await ben.keyboard.press(key);
     await ben.evaluate(pasteScript);
@@ -112,8 +114,9 @@ describe.skipIf(!hasChromium).each(backends)('the editor on %s', { timeout: 400_
     await ann.selectOption('#members select', 'none');
     await ben.waitForSelector('#notice:has-text("no access")');
     await ben.waitForSelector('#documents a', { state: 'detached' });
-    await ann.selectOption('#members select', 'editor');
-    await waitForStatus(ben, 'live');
+    await ann.click('#removed-section summary');
+    await ann.selectOption('#removed select', 'editor');
+    await waitForStatus(ben, 'saved');
     await ben.waitForSelector('#documents a:text-is("Welcome")');
   });
 

@@ -18,6 +18,8 @@ export class SimulatedEditor {
   readonly text = this.doc.getText('text');
   readonly cursors = new Map<number, Cursor>();
   socket!: FakeSocket;
+  /** The number of flushes that the server has answered. */
+  flushedCount = 0;
   readonly #open: () => FakeSocket;
 
   constructor(open: () => FakeSocket) {
@@ -53,6 +55,7 @@ export class SimulatedEditor {
         return;
       }
       const message = parseFrame(frame as Uint8Array);
+      if (message?.kind === 'flush') this.flushedCount += 1;
       for (const cursor of message?.kind === 'cursors' ? message.cursors : []) {
         const clock = this.cursors.get(cursor.client)?.clock ?? 0;
         if (cursor.clock > clock || (cursor.clock === clock && cursor.state === null))

@@ -11,7 +11,7 @@ const isDead = ({ system }: ClusterManager): boolean => (system.runtime as Simul
 
 export function simulatedNodes<H>(
   app: (cluster: ClusterManager, store: StateStoreFactory) => H,
-  limits: Partial<SocketLimits> = {},
+  limits: SocketLimits = {},
 ) {
   const started: { cluster: ClusterManager; handles: H; bridge: Bridge }[] = [];
   return {

@@ -6,14 +6,16 @@ import { ClusterManager } from '@actor/cluster';
 import { type Logger, memoryStateStore, silentLogger } from '@actor/core';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { connectAsync, type IClientOptions, type MqttClient } from 'mqtt';
+import { generate } from 'mqtt-packet';
 import { expect, onTestFinished, test } from 'vitest';
 import { WebSocket } from 'ws';
-import { SocketServer } from '../src/sockets/index.ts';
+import { Sockets, SocketServer } from '../src/sockets/index.ts';
 import type { SocketLimits } from '../src/sockets/limits.ts';
 import { broker } from './mqtt-broker.ts';
 import { bytesOf } from './simulated-nodes.ts';
+import { slowLink } from './slow-link.int.ts';
 
-async function startNode(limits: Partial<SocketLimits> = {}) {
+async function startNode(limits: SocketLimits = {}) {
   const transport = memory({ fabric: memoryFabric() });
   const warnings: unknown[] = [];
   const logger: Logger = {
@@ -32,8 +34,16 @@ async function startNode(limits: Partial<SocketLimits> = {}) {
     path: '/mqtt',
     origins: ['https://friend.example'],
     limits,
-    route: async ({ searchParams }) =>
-      searchParams.get('token') === 'secret' ? { entity: brokers.get('home'), subject: 'ada' } : undefined,
+    route: async ({ searchParams }, _, offered) => {
+      if (searchParams.get('token') !== 'secret') return undefined;
+      const protocol = offered.length > 0 ? 'mqtt' : undefined;
+      return {
+        entity: brokers.get('home'),
+        subject: 'ada',
+        protocol,
+        heartbeat: generate({ cmd: 'pingresp' }),
+      };
+    },
   });
   const server = createServer().listen(0, '127.0.0.1');
   sockets.attach(server);
@@ -98,6 +108,46 @@ test('a socket is closed if its token is wrong, its frame is too large, or its n
   greedy.send(bytesOf(1_001));
   expect(await closeCodeOf(greedy)).toBe(1009);
   expect((await Promise.all([closeCodeOf(idle), cluster.stop()]))[0]).toBe(1012);
+});
+
+test('the route chooses the subprotocol, and a client that lacks it is refused', async () => {
+  const { url, host } = await startNode();
+  const [socket, stranger] = [
+    new WebSocket(url, ['chat', 'mqtt']),
+    new WebSocket(`ws://${host}/mqtt`, 'mqtt'),
+  ];
+  const [, [code]] = await Promise.all([once(socket, 'open'), once(stranger, 'close')]);
+  expect([socket.protocol, code]).toEqual(['mqtt', 4401]);
+  await expect(once(new WebSocket(url, 'chat'), 'open')).rejects.toThrow('400');
+});
+
+test('a limit that is undefined has its default, and a misspelled or invalid one is an error', async () => {
+  const create = (limits: object) => () => new SocketServer({ path: '/', route: () => undefined, limits });
+  expect(create({ frameBytesMax: 1 })).toThrow('frameBytesMax');
+  expect(create({ pingMs: 0 })).toThrow('pingMs');
+  expect(() => new Sockets({ queueMaxBytes: Number.NaN })).toThrow('queueMaxBytes');
+  const socket = new WebSocket((await startNode({ frameMaxBytes: undefined })).url).on('error', () => {});
+  await once(socket, 'open');
+  socket.send(bytesOf(2 ** 20 + 1));
+  expect((await once(socket, 'close'))[0]).toBe(1009);
+});
+
+test('a frame that takes many ping intervals to send or to receive arrives, and its sender gets heartbeats', async () => {
+  const { host, connect } = await startNode({ pingMs: 600 });
+  const link = await slowLink(`http://${host}`);
+  onTestFinished(link.close);
+  const url = `${link.origin.replace('http', 'ws')}/mqtt?token=secret`;
+  const connectSlowly = () => connect({ createWebsocket: (_, protocols) => new WebSocket(url, protocols) });
+  const [sensor, display, camera] = await Promise.all([connectSlowly(), connectSlowly(), connect()]);
+  await display.subscribeAsync('photo');
+  const received: string[] = [];
+  sensor.on('packetreceive', ({ cmd }) => received.push(cmd));
+  link.bytesPerSecond = 500_000;
+  const photo = nextMessage(display);
+  await camera.publishAsync('photo', Buffer.alloc(1e6));
+  await Promise.all([photo, sensor.publishAsync('upload', Buffer.alloc(1e6), { qos: 1 })]);
+  await display.publishAsync('thanks', '', { qos: 1 });
+  expect(received.filter((cmd) => cmd === 'pingresp').length).toBeGreaterThan(3);
 });
 
 test('a node rejects an unknown path, and sockets beyond its limit', async () => {

@@ -4,8 +4,7 @@ import { ask, type ContextOf, durable, type Interceptor, protocol } from '@actor
 import { type TestCluster, testCluster } from '@actor/testkit';
 import { expect, test, vi } from 'vitest';
 import { socketHandlers, socketMessages, Sockets } from '../src/sockets/index.ts';
-import type { SocketLimits } from '../src/sockets/limits.ts';
-import type { EntityLimits } from '../src/sockets/sockets.ts';
+import type { EntityLimits, SocketLimits } from '../src/sockets/limits.ts';
 import type { FakeSocket } from './fake-socket.ts';
 import { bytesOf, simulatedNodes } from './simulated-nodes.ts';
 
@@ -14,7 +13,7 @@ type Context = ContextOf<typeof Room, { state: string[]; local: { sockets: Socke
 
 const chunks = [bytesOf(3), new Uint8Array(), bytesOf(100_000), bytesOf(5, 1)];
 
-const defineRoom = (limits: Partial<EntityLimits>, events: string[]) =>
+const defineRoom = (limits: EntityLimits, events: string[]) =>
   durable(Room, {
     state: (): string[] => [],
     local: () => ({ sockets: new Sockets(limits) }),
@@ -27,7 +26,7 @@ const defineRoom = (limits: Partial<EntityLimits>, events: string[]) =>
         frame(ctx, socket, frame) {
           const { sockets } = ctx.local;
           if (frame === 'download')
-            return sockets.send(ctx, socket, () => (events.push('download'), bytesOf(300_000)));
+            return sockets.send(ctx, socket, () => (events.push('download'), [bytesOf(300_000)]));
           if (frame === 'chunks') return sockets.send(ctx, socket, chunks);
           sockets.broadcast(ctx, frame);
           if (frame === 'throw') throw new Error('a faulty handler');
@@ -40,8 +39,8 @@ const defineRoom = (limits: Partial<EntityLimits>, events: string[]) =>
   });
 
 interface Setup {
-  readonly limits?: Partial<SocketLimits>;
-  readonly entityLimits?: Partial<EntityLimits>;
+  readonly limits?: SocketLimits;
+  readonly entityLimits?: EntityLimits;
   readonly interceptors?: Interceptor[];
   readonly expectedErrors?: RegExp[];
 }
@@ -249,7 +248,11 @@ test('a socket ends when its credentials expire or its client stops answering pi
     await sleep(3_400);
     expect([expiring.closeCode, events]).toEqual([undefined, ['eve 1006']]);
     await sleep(200);
-    expect([idle.closeCode, expiring.closeCode]).toEqual([undefined, 4401]);
+    expect([idle.closeCode, expiring.closeCode]).toEqual([undefined, 4501]);
+    const late = connect(1, 'bob', now());
+    late.write('late');
+    await sleep(200);
+    expect([late.closeCode, idle.received]).toEqual([4501, []]);
   }));
 
 test("the entity closes the sockets of a node that crashes, and a crash of the entity's node closes all", () =>

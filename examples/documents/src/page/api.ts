@@ -1,56 +1,82 @@
-// Calls the HTTP routes as this tab's guest. The token is kept in sessionStorage, so each new tab is another user.
+// Calls the HTTP routes as this browser's guest, whose token is kept in localStorage. An address with `?guest=NAME`
+// uses another token, so one browser can be several users.
 
-import { ownedDocumentsMax } from '../contract.ts';
-import { byId } from './dom.ts';
+import { ownedDocumentsMax, rejections } from '../contract.ts';
 
-const attemptsMax = 20;
-const retryMs = 500;
+/** The start of this guest's keys in the browser's stores. */
+export const guestKey = `guest:${encodeURIComponent(new URLSearchParams(location.search).get('guest') ?? '')}`;
 
-export const token = sessionStorage.getItem('token') ?? crypto.randomUUID();
-sessionStorage.setItem('token', token);
+export const token = localStorage.getItem(guestKey) ?? crypto.randomUUID();
+localStorage.setItem(guestKey, token);
 
-/** The server has answered, and repeating the request would get the same answer. */
-export class RejectedError extends Error {}
-
-/** Returns the response. While a node is unavailable, it repeats the request, so that must be safe. */
-export async function request(
-  method: string,
-  path: string,
-  query: Record<string, string> = {},
-  attempts = attemptsMax,
-): Promise<Response> {
-  const response = await fetch(`/api/${path}?${new URLSearchParams(query).toString()}`, {
-    method,
-    headers: { authorization: `Bearer ${token}` },
-    signal: AbortSignal.timeout(60_000),
-  }).catch(() => undefined);
-  if (response?.ok) return response;
-  if (response?.status === 401) throw new RejectedError('Your session has expired. Reload the page.');
-  if (response?.status === 422) {
-    const { refusal } = (await response.json()) as { refusal: string };
-    throw new RejectedError(refusals[refusal] ?? refusal);
-  }
-  if (response && response.status < 500)
-    throw new RejectedError(`The request failed with ${response.status}.`);
-  if (attempts <= 1) throw new Error('The server is unavailable. Try again in a moment.');
-  await new Promise((resolve) => setTimeout(resolve, retryMs));
-  return request(method, path, query, attempts - 1);
-}
+const silenceMaxMs = 15_000;
+/** `fetch` doesn't report the progress of an upload, so an upload gets the time that it takes at this rate. */
+const uploadMinBytesPerMs = 10;
+const retryMs = 1_000;
 
 const refusals: Readonly<Record<string, string>> = {
-  forbidden: 'You have no access to this document.',
-  full: 'This document has too many members.',
+  forbidden: rejections.forbidden.reason,
+  missing: 'This document was deleted, or the link is wrong.',
+  full: 'This document has too many members. Its owner can remove one to make room.',
   tooManyDocuments: `You own ${ownedDocumentsMax} documents, which is the limit. Delete one to make room.`,
   notFound: 'This version has been deleted.',
 };
 
-export const requestJson = async <T>(...args: Parameters<typeof request>): Promise<T> =>
-  (await request(...args)).json() as Promise<T>;
+/** The server has refused the request. After any other error, the request may or may not have taken effect. */
+export class RejectedError extends Error {
+  readonly refusal: string;
 
-export function showNotice(text: string): void {
-  Object.assign(byId('notice'), { textContent: text, hidden: text === '' });
+  constructor(refusal: string) {
+    super(refusals[refusal] ?? `The server rejected the request (${refusal}).`);
+    this.refusal = refusal;
+  }
 }
 
-export const showError = (error: unknown): void => showNotice((error as Error).message);
+/** Sends one request, and returns its response's body. It waits for as long as bytes keep arriving. */
+export async function download(
+  method: string,
+  path: string,
+  query: Record<string, string> = {},
+  body?: Uint8Array,
+): Promise<Blob> {
+  const silence = new AbortController();
+  let timer = setTimeout(() => silence.abort(), silenceMaxMs + (body?.length ?? 0) / uploadMinBytesPerMs);
+  try {
+    const response = await fetch(`/api/${path}?${new URLSearchParams(query).toString()}`, {
+      method,
+      body: body ? new Uint8Array(body) : null,
+      headers: { authorization: `Bearer ${token}` },
+      signal: silence.signal,
+    });
+    const { ok, status } = response;
+    if (status === 422) throw new RejectedError(((await response.json()) as { refusal: string }).refusal);
+    if (status === 400 || status === 401 || status === 413) throw new RejectedError(`status ${status}`);
+    if (!ok) throw new Error(`The request failed with the status ${status}.`);
+    const chunks: BlobPart[] = [];
+    for (let reader = response.body?.getReader(), chunk; (chunk = (await reader?.read())?.value);) {
+      chunks.push(chunk);
+      clearTimeout(timer);
+      timer = setTimeout(() => silence.abort(), silenceMaxMs);
+    }
+    return new Blob(chunks);
+  } finally {
+    clearTimeout(timer);
+  }
+}
 
-export const me = await requestJson<string>('GET', 'me');
+export const request = async <T>(...args: Parameters<typeof download>): Promise<T> =>
+  JSON.parse(await (await download(...args)).text()) as T;
+
+export const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
+
+/** Repeats a call until the server has answered it. The caller shows meanwhile that it is pending. */
+export async function untilAnswered<T>(call: () => Promise<T>): Promise<T> {
+  for (; ; await pause(retryMs))
+    try {
+      return await call();
+    } catch (error) {
+      if (error instanceof RejectedError) throw error;
+    }
+}
+
+export const me = await untilAnswered(() => request<string>('GET', 'me'));

@@ -17,6 +17,31 @@ export function element<K extends keyof HTMLElementTagNameMap>(
 export const button = (className: string, label: string, onclick: () => void): HTMLButtonElement =>
   Object.assign(element('button', className, label), { onclick });
 
+const shownInputs = new WeakMap<Element, string>();
+
+/** Rebuilds a list only if its inputs have changed, because replacing a control under the pointer loses its click. */
+export function update(list: HTMLElement, inputs: unknown, build: () => Node[]): void {
+  const json = JSON.stringify(inputs);
+  if (shownInputs.get(list) === json) return;
+  shownInputs.set(list, json);
+  const focused = list.contains(document.activeElement) && document.activeElement?.ariaLabel;
+  list.replaceChildren(...build());
+  for (const control of list.querySelectorAll<HTMLElement>('[aria-label]'))
+    if (control.ariaLabel === focused) control.focus();
+}
+
+/** Ignores the second click of a double click. */
+export function onSingleClick(id: string, handle: () => void): void {
+  byId(id).addEventListener('mousedown', (event) => event.detail > 1 && event.preventDefault());
+  byId(id).addEventListener('click', ({ detail }) => detail > 1 || handle());
+}
+
+/** Says why something that the user asked for didn't happen. The message stays until the user closes it. */
+export function showMessage(text: string): void {
+  byId('message-text').textContent = text;
+  byId('message').hidden = text === '';
+}
+
 export const displayName = (user: string): string => profileOf(user).name;
 
 /** Returns the user's initials, in the color of their cursor. */

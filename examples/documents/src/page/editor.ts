@@ -1,15 +1,21 @@
-// Binds Quill to a Yjs document, which y-websocket's provider keeps in sync. All three libraries are unmodified.
+// Binds Quill to the content of the document that is shown.
 
 import Quill from 'quill';
 import QuillCursors from 'quill-cursors';
 import { QuillBinding } from 'y-quill';
-import { WebsocketProvider } from 'y-websocket';
-import * as Y from 'yjs';
-import { profileOf, socketPath } from '../contract.ts';
-import { me, showNotice, token } from './api.ts';
+import type { Content } from './content.ts';
 import { avatar, byId } from './dom.ts';
+import { reconcile } from './reconciling.ts';
+import { CheckingClipboard, CheckingUploader, imageTypes } from './pasting.ts';
 
-Quill.register('modules/cursors', QuillCursors);
+Quill.register(
+  {
+    'modules/cursors': QuillCursors,
+    'modules/clipboard': CheckingClipboard,
+    'modules/uploader': CheckingUploader,
+  },
+  true,
+);
 
 export const quill = new Quill('#editor', {
   theme: 'snow',
@@ -18,44 +24,36 @@ export const quill = new Quill('#editor', {
   modules: {
     cursors: true,
     history: { userOnly: true },
+    uploader: { mimetypes: imageTypes },
     toolbar: [
       [{ header: [1, 2, false] }],
       ['bold', 'italic', 'underline', 'strike'],
-      [{ list: 'bullet' }, { list: 'ordered' }, { list: 'check' }],
+      [{ list: 'bullet' }, { list: 'ordered' }, { list: 'check' }, { indent: '-1' }, { indent: '+1' }],
       ['blockquote', 'code-block', 'link', 'image'],
       ['clean'],
     ],
   },
 });
 
-/** Opens a document in the editor. Returns a function that closes it. */
-export function connect(id: string, canEdit: boolean): () => void {
-  const doc = new Y.Doc();
-  const provider = new WebsocketProvider(location.origin.replace(/^http/, 'ws') + socketPath, id, doc, {
-    params: { token },
-    // Otherwise the tabs of one browser exchange edits directly, before they are stored and whatever their roles.
-    disableBc: true,
-  });
-  const { awareness } = provider;
-  const binding = new QuillBinding(doc.getText('text'), quill, awareness);
-  const showStatus = (status: string): void => void (byId('status').dataset['status'] = status);
-  showStatus('connecting');
-  quill.history.clear();
+// Quill would take the Tab key for indenting, which traps a user of the keyboard.
+quill.container.addEventListener('keydown', (event) => event.key === 'Tab' && event.stopPropagation(), true);
 
-  provider.on('sync', (isSynced) => {
-    showStatus(!isSynced ? 'connecting' : canEdit ? 'live' : 'read-only');
-    if (!isSynced) return;
-    // Editing stays enabled while the socket reconnects. The provider sends those edits afterwards.
-    quill.enable(canEdit);
-    // After a reconnect, other editors ignore this cursor until its clock has advanced.
-    awareness.setLocalStateField('user', profileOf(me));
-  });
-  provider.on('closed', ({ reason }) => {
-    quill.disable();
-    showStatus('closed');
-    showNotice(reason);
-  });
-  awareness.on('change', () => {
+let bound: { readonly content: Content; unbind(): void } | undefined;
+
+export function showContent(content: Content | undefined, canEdit: boolean): void {
+  if (content !== bound?.content) {
+    bound?.unbind();
+    bound = content && { content, unbind: bind(content) };
+  }
+  const isEnabled = content !== undefined && canEdit;
+  if (quill.isEnabled() !== isEnabled) quill.enable(isEnabled);
+}
+
+function bind({ text, provider: { awareness } }: Content): () => void {
+  const binding = new QuillBinding(text, quill, awareness);
+  const stopReconciling = reconcile(quill, binding);
+  quill.history.clear();
+  function showPresent(): void {
     const users = Array.from(
       awareness.getStates().values(),
       ({ user }) => user as { id: string } | undefined,
@@ -63,16 +61,18 @@ export function connect(id: string, canEdit: boolean): () => void {
     byId('present').replaceChildren(
       ...[...new Set(users.flatMap((user) => user?.id ?? []))].slice(0, 8).map(avatar),
     );
-  });
+  }
+  awareness.on('change', showPresent);
+  showPresent();
 
   return () => {
+    stopReconciling();
     binding.destroy();
-    provider.destroy();
-    doc.destroy();
+    awareness.off('change', showPresent);
+    awareness.setLocalStateField('cursor', null);
+    (quill.uploader as CheckingUploader).generation += 1;
     (quill.getModule('cursors') as { clearCursors(): void }).clearCursors();
-    quill.disable();
     quill.setText('');
     byId('present').replaceChildren();
-    showStatus('closed');
   };
 }

@@ -1,7 +1,7 @@
 // The panel with the three nodes and the Kill and Deploy buttons. It polls the demo's supervisor, because a dead node
 // can't report its own state.
 
-import { button, byId, element } from './dom.ts';
+import { button, byId, element, showMessage, update } from './dom.ts';
 
 interface FleetStatus {
   readonly nodes: readonly { readonly name: string; readonly state: string; readonly version: number }[];
@@ -10,7 +10,7 @@ interface FleetStatus {
 
 const pollMs = 500;
 let host: string | undefined;
-let shown = '';
+let last: FleetStatus = { nodes: [], isBusy: true };
 
 /** Marks the node that has loaded the open document. */
 export function showHost(name: string | undefined): void {
@@ -25,26 +25,27 @@ export async function showFleet(): Promise<void> {
 
 async function call(method: string, path: string): Promise<void> {
   try {
-    const response = await fetch(path, { method, signal: AbortSignal.timeout(3_000) });
+    const response = await fetch(path, { method, signal: AbortSignal.timeout(10_000) });
     // A node that runs by itself has no supervisor.
-    if (response.status === 404) byId('fleet').hidden = true;
-    if (response.ok) show((await response.json()) as FleetStatus);
+    if (response.status === 404) return void (byId('fleet').hidden = true);
+    if (!response.ok) throw new Error(`The supervisor answered with the status ${response.status}.`);
+    show((last = (await response.json()) as FleetStatus));
   } catch {
-    // The status indicator already shows that the connection is down.
+    show({ nodes: last.nodes.map((node) => ({ ...node, state: 'unknown' })), isBusy: true });
+    if (method === 'POST')
+      showMessage('The demo did not confirm the command. Check the nodes before you repeat it.');
   }
 }
 
 function show(fleet: FleetStatus): void {
-  // Replacing a button under the pointer would lose its click.
-  if (shown === (shown = JSON.stringify([fleet, host]))) return;
-  const cards = fleet.nodes.map(({ name, state, version }) => {
+  const cardOf = ({ name, state, version }: FleetStatus['nodes'][number]): HTMLElement => {
     const kill = button('kill', 'Kill', () => void call('POST', `/demo/kill/${name}`));
     kill.ariaLabel = `Kill ${name}`;
     const label = element('span', '', element('b', '', name), element('small', '', `${state} · v${version}`));
     const card = element('li', name === host ? 'row node home' : 'row node', label, kill);
     card.dataset['state'] = state;
     return card;
-  });
-  byId('nodes').replaceChildren(...cards);
+  };
+  update(byId('nodes'), [fleet, host], () => fleet.nodes.map(cardOf));
   for (const one of byId('fleet').querySelectorAll('button')) one.disabled = fleet.isBusy;
 }

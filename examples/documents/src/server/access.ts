@@ -5,7 +5,7 @@ import { type Access, rejections, type Role } from '../contract.ts';
 import { Library } from './library.ts';
 import { type Context, Document } from './protocol.ts';
 
-/** The members are part of the state, which each edit writes. */
+/** The members are part of the state, which each edit writes. The document remembers as many removed members. */
 const membersMax = 200;
 
 interface Caller {
@@ -24,9 +24,18 @@ const ranks: Readonly<Record<Role, number>> = { reader: 0, editor: 1, owner: 2 }
 
 /** Returns the caller's role, and refuses the call if that is less than `least`. */
 export function requireRole(ctx: Caller, least: Role): Role {
+  if (ctx.state.members.size === 0) throw refuse(Document, 'missing');
   const role = roleOf(ctx);
   if (role === undefined || ranks[role] < ranks[least]) throw refuse(Document, 'forbidden');
   return role;
+}
+
+/** Refuses a change that another has overtaken, so that a request which the network has delayed can't undo a later one. */
+function startRevision(ctx: Context, least: Role): void {
+  requireRole(ctx, least);
+  const [base, revision] = [ctx.headers?.['revision'], ctx.state.revision ?? 0];
+  if (base !== undefined && base !== String(revision)) throw refuse(Document, 'outdated');
+  ctx.state.revision = revision + 1;
 }
 
 function updateLibrary(ctx: Context, user: string, role: Role | 'none'): void {
@@ -38,7 +47,9 @@ function updateLibrary(ctx: Context, user: string, role: Role | 'none'): void {
 function setRole(ctx: Context, user: string, role: Role | 'none'): void {
   const { members } = ctx.state;
   if (members.get(user) === role) return;
-  if (members.set(user, role).size > membersMax) throw refuse(Document, 'full');
+  const removed = [...members.set(user, role).keys()].filter((one) => members.get(one) === 'none');
+  if (members.size - removed.length > membersMax) throw refuse(Document, 'full');
+  if (removed.length > membersMax) members.delete(removed.find((one) => one !== user) ?? '');
   updateLibrary(ctx, user, role);
   // A reader who becomes an editor must sync again, because its earlier updates were ignored.
   const why = role === 'none' ? rejections.forbidden : { code: 1012, reason: 'Your role has changed.' };
@@ -62,18 +73,18 @@ export const accessHandlers = {
   },
 
   rename(ctx: Context, title: string): void {
-    requireRole(ctx, 'editor');
+    startRevision(ctx, 'editor');
     ctx.state.title = title;
     for (const [user, role] of ctx.state.members) updateLibrary(ctx, user, role);
   },
 
   shareLink(ctx: Context, access: Access): void {
-    requireRole(ctx, 'owner');
+    startRevision(ctx, 'owner');
     ctx.state.linkAccess = access;
   },
 
   share(ctx: Context, { user, access }: { user: string; access: Access }): void {
-    requireRole(ctx, 'owner');
+    startRevision(ctx, 'owner');
     if (user === userOf(ctx)) throw refuse(Document, 'forbidden');
     setRole(ctx, user, access);
   },

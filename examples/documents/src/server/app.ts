@@ -1,13 +1,12 @@
 // Hosts the documents and the users' lists on a node, and connects y-websocket's sockets to them.
 
 import { defineApp } from '@actor/cluster';
-import { type ActorRef, type User, withHeaders } from '@actor/core';
-import { writeBlob } from '../blobs/index.ts';
-import { documentMaxBytes, socketPath } from '../contract.ts';
+import { type User, withHeaders } from '@actor/core';
+import { documentMaxBytes, piecesProtocol, socketPath } from '../contract.ts';
 import { SocketServer } from '../sockets/index.ts';
 import { document } from './document.ts';
+import { cursorsFrame, pieceFrame } from './frames.ts';
 import { library } from './library.ts';
-import type { Document } from './protocol.ts';
 
 export const app = defineApp((cluster) => ({
   documents: cluster.entities(document, {
@@ -38,10 +37,15 @@ export function createSocketServer(
   return new SocketServer({
     path: socketPath,
     limits: socketLimits,
-    route({ pathname, searchParams }) {
+    route({ pathname, searchParams }, _, protocols) {
       const id = pathname.slice(socketPath.length);
       const user = authenticate(searchParams.get('token') ?? undefined);
-      return user && isDocumentId(id) ? { ...user, entity: documents.get(id) } : undefined;
+      if (user === undefined || !isDocumentId(id)) return undefined;
+      const pieces = protocols.includes(piecesProtocol) && {
+        protocol: piecesProtocol,
+        wrapPiece: pieceFrame,
+      };
+      return { ...user, ...pieces, entity: documents.get(id), heartbeat: cursorsFrame([]) };
     },
   });
 }
@@ -53,10 +57,4 @@ export async function createDocument(
 ): Promise<void> {
   await libraries.get(owner).ask.reserve(id);
   await withHeaders(documents.get(id), { subject: owner }).ask.create(title);
-}
-
-/** Saves the current content as a version. The caller writes the blob, so it learns of any failure. */
-export async function saveVersion(ref: ActorRef<typeof Document>): Promise<void> {
-  const content = await ref.ask.content(undefined, { timeoutMs: 30_000 });
-  await ref.ask.addVersion(await writeBlob(ref, content));
 }

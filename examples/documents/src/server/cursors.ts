@@ -9,7 +9,7 @@ import type { Context } from './protocol.ts';
 /** Yjs chooses ids below this number. */
 const rangeSize = 2 ** 32;
 
-/** Members are never removed from the map, so a user's range is the same after a move. */
+/** The members are stored in order, so a user's range is the same after a move. */
 function asSeenByOthers(ctx: Context, user: string | undefined, cursor: Cursor): Cursor {
   const position = [...ctx.state.members.keys()].indexOf(user ?? '');
   return { ...cursor, client: (position + 1) * rangeSize + cursor.client };

@@ -2,14 +2,12 @@
 
 import { durable, refuse } from '@actor/core';
 import { adoptBlob, blobHandlers, deleteBlob, streamBlob } from '../blobs/index.ts';
+import { versionsMax } from '../contract.ts';
 import { accessHandlers, requireRole, userOf } from './access.ts';
 import { editingHandlers } from './editing.ts';
 import { encodeDocument } from './encoding.ts';
 import { load, logHandlers } from './log.ts';
 import { Document, local, state } from './protocol.ts';
-
-/** Saving another version deletes the oldest. */
-const versionsMax = 20;
 
 export const document = durable(Document, {
   state,
@@ -25,11 +23,12 @@ export const document = durable(Document, {
     ...blobHandlers,
 
     info(ctx) {
-      const { title, linkAccess, members, versions } = ctx.state;
+      const { title, revision = 0, linkAccess, members, versions } = ctx.state;
       return {
         id: ctx.entityId,
         role: requireRole(ctx, 'reader'),
         title,
+        revision,
         linkAccess,
         members: Array.from(members, ([user, role]) => ({ user, role })),
         versions,
@@ -42,11 +41,12 @@ export const document = durable(Document, {
       return Buffer.concat(encodeDocument(await load(ctx)));
     },
 
-    addVersion(ctx, blob) {
+    addVersion(ctx, { key, blob }) {
       requireRole(ctx, 'editor');
-      adoptBlob(ctx, blob);
       const { versions } = ctx.state;
-      versions.unshift({ ...blob, author: userOf(ctx), savedAtMs: ctx.now() });
+      if (versions.some((one) => one.key === key)) return void ctx.self.tell.blobDiscard(blob.id);
+      adoptBlob(ctx, blob);
+      versions.unshift({ ...blob, key, author: userOf(ctx), savedAtMs: ctx.now() });
       for (const oldest of versions.splice(versionsMax)) deleteBlob(ctx, oldest);
     },
 

@@ -25,6 +25,7 @@ export const editingHandlers = {
   ...socketHandlers<Context, frames.Cursor>({
     async open(ctx, socket) {
       const { sockets } = ctx.local;
+      if (ctx.state.members.size === 0) return sockets.close(ctx, socket, rejections.missing);
       if (!roleOf(ctx)) return sockets.close(ctx, socket, rejections.forbidden);
       if (sockets.all().filter(({ subject }) => subject === socket.subject).length >= userSocketsMax)
         return sockets.close(ctx, socket, {
@@ -47,6 +48,7 @@ export const editingHandlers = {
       if (message.kind === 'cursors') return moveCursor(ctx, socket, message.cursors);
       // A reader's updates don't close its socket, because Yjs itself sends some when it removes redundant formatting.
       if (message.kind === 'unknown' || role === 'reader') return;
+      if (message.kind === 'flush') return flush(ctx, socket);
       const inspected = inspectUpdate(message.update);
       if (inspected === undefined) return sockets.close(ctx, socket, rejections.invalid);
       if (message.kind === 'missingUpdates' && Y.snapshotContainsUpdate(Y.snapshot(doc), message.update))
@@ -76,9 +78,18 @@ export const editingHandlers = {
 /** Replies once, because a reply may be the whole document. Broadcasts keep the socket up to date from then on. */
 function sync(ctx: Context, socket: Editor, doc: Y.Doc, vector: Uint8Array): void {
   const { sockets, synced } = ctx.local;
-  if (synced.has(socket)) return;
-  synced.add(socket);
-  sockets.send(ctx, socket, () => frames.missingUpdatesFrame(doc, vector));
+  sockets.send(ctx, socket, () => {
+    if (synced.has(socket)) return [];
+    synced.add(socket);
+    return frames.missingUpdatesFrames(doc, vector);
+  });
+}
+
+/** Confirms that the socket's earlier updates are stored. If one of them isn't, the socket is closed first. */
+function flush(ctx: Context, socket: Editor): void {
+  const uploads = ctx.local.uploads.get(socket);
+  if (uploads) uploads.isFlushing = true;
+  else ctx.local.sockets.send(ctx, socket, frames.flushFrame);
 }
 
 function edit(ctx: Context, author: Editor, doc: Y.Doc, update: Uint8Array): void {
@@ -94,12 +105,16 @@ function show(ctx: Context, author: Editor, doc: Y.Doc, update: Uint8Array): voi
     if (!isApplied) author.abort(rejections.invalid);
     compactIfDue(ctx);
   });
-  ctx.local.sockets.broadcast(ctx, frames.updateFrame(update), (socket) => isApplied && socket !== author);
+  const isRecipient = (socket: Editor) => isApplied && socket !== author && ctx.local.synced.has(socket);
+  ctx.local.sockets.broadcast(ctx, frames.updateFrame(update), isRecipient);
 }
 
 /** Later edits may overtake this one. Yjs holds back those that depend on it. */
 function editInParts(ctx: Context, author: Editor, doc: Y.Doc, update: Uint8Array): void {
   const { local } = ctx;
+  const uploads = local.uploads.get(author) ?? { count: 0, isFlushing: false };
+  local.uploads.set(author, uploads);
+  uploads.count += 1;
   local.arrivingBytes += update.length;
   ctx.afterCommit(async () => {
     const options = { signal: ctx.stopping };
@@ -107,7 +122,12 @@ function editInParts(ctx: Context, author: Editor, doc: Y.Doc, update: Uint8Arra
     try {
       blob = await writeBlob(ctx.self, update, options);
       // The adopting transaction must show the update. If this function did, a compaction could come first and omit it.
-      local.arriving.set(blob.id, (adopting) => show(adopting, author, doc, update));
+      local.arriving.set(blob.id, (adopting) => {
+        show(adopting, author, doc, update);
+        if (--uploads.count > 0) return;
+        local.uploads.delete(author);
+        if (uploads.isFlushing) flush(adopting, author);
+      });
       await ctx.self.ask.adoptUpdate(blob, options);
     } catch (error) {
       if (!ctx.stopping.aborted) ctx.log.warn({ err: error }, 'failed to store a large update');

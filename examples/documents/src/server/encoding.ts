@@ -39,7 +39,7 @@ class SharingEncoder extends Y.UpdateEncoderV1 {
 }
 
 /** Leaves its output in chunks. */
-class ChunkEncoder extends SharingEncoder {
+export class ChunkEncoder extends SharingEncoder {
   get chunks(): Uint8Array[] {
     const { bufs, cbuf, cpos } = this.restEncoder;
     return [...bufs, cbuf.subarray(0, cpos)];
@@ -59,14 +59,26 @@ export function applyUpdate(doc: Y.Doc, update: Uint8Array): void {
   Y.applyUpdateV2(doc, update, null, CopyingDecoder);
 }
 
+/** Estimates the size of an item's content, which its length doesn't show: an image is one character. */
+export function contentBytesOf(struct: Y.AbstractStruct): number {
+  if (!(struct instanceof Y.Item) || struct.content instanceof Y.ContentDeleted) return 0;
+  const { content, length } = struct;
+  if (content instanceof Y.ContentBinary) return content.content.length;
+  if (!(content instanceof Y.ContentEmbed)) return length;
+  return (content.embed instanceof Uint8Array ? content.embed : JSON.stringify(content.embed)).length;
+}
+
+/** Returns the updates that wait for an earlier one. Yjs omits them if the encoder isn't its own. */
+export const waitingUpdates = (doc: Y.Doc, vector: Uint8Array): Uint8Array[] =>
+  [doc.store.pendingDs, doc.store.pendingStructs?.update].flatMap((update) =>
+    update ? [Y.diffUpdateV2(update, vector, Y.UpdateDecoderV2, SharingEncoder)] : [],
+  );
+
 /** Returns the result of `Y.encodeStateAsUpdate` in chunks, which share the memory of the document's images. */
 export function encodeDocument(doc: Y.Doc, vector: Uint8Array = Uint8Array.of(0)): Uint8Array[] {
   const encoder = new ChunkEncoder();
   Y.encodeStateAsUpdateV2(doc, vector, encoder);
-  // With an encoder that isn't its own, Yjs omits the updates that wait for an earlier one.
-  const waiting = [doc.store.pendingDs, doc.store.pendingStructs?.update].flatMap((update) =>
-    update ? [Y.diffUpdateV2(update, vector, Y.UpdateDecoderV2, SharingEncoder)] : [],
-  );
+  const waiting = waitingUpdates(doc, vector);
   if (waiting.length === 0) return encoder.chunks;
   return [Y.mergeUpdatesV2([Buffer.concat(encoder.chunks), ...waiting], SharingDecoder, SharingEncoder)];
 }

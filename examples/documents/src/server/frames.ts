@@ -3,7 +3,8 @@
 import * as decoding from 'lib0/decoding';
 import * as encoding from 'lib0/encoding';
 import * as Y from 'yjs';
-import { encodeDocument } from './encoding.ts';
+import { messageTypes } from '../contract.ts';
+import { splitDocument } from './splitting.ts';
 
 const [sync, awareness] = [0, 1];
 const [stateVector, missingUpdates, update] = [0, 1, 2];
@@ -23,6 +24,7 @@ export type Message =
       readonly update: Uint8Array;
     }
   | { readonly kind: 'cursors'; readonly cursors: readonly Cursor[] }
+  | { readonly kind: 'flush' }
   | { readonly kind: 'unknown' };
 
 const cursorMaxLength = 2_000;
@@ -38,7 +40,7 @@ export function parseFrame(frame: Uint8Array): Message | undefined {
     const type = decoding.readVarUint(reader);
     if (type === awareness)
       return { kind: 'cursors', cursors: readCursors(decoding.readVarUint8Array(reader)) };
-    if (type !== sync) return { kind: 'unknown' };
+    if (type !== sync) return { kind: type === messageTypes.flush ? 'flush' : 'unknown' };
     const step = decoding.readVarUint(reader);
     const body = decoding.readVarUint8Array(reader);
     if (step === stateVector && body.length > vectorMaxBytes) return undefined;
@@ -50,16 +52,18 @@ export function parseFrame(frame: Uint8Array): Message | undefined {
   }
 }
 
+/** Skips a cursor that is too large. It may be the echo of one to which the server has added a name. */
 function readCursors(bytes: Uint8Array): Cursor[] {
   const reader = decoding.createDecoder(bytes);
   const cursors: Cursor[] = [];
   const count = decoding.readVarUint(reader);
   if (count > cursorsMax) throw new RangeError(`A frame has ${count} cursors.`);
-  while (cursors.length < count) {
+  for (let index = 0; index < count; index++) {
     const [client, clock] = [decoding.readVarUint(reader), decoding.readVarUint(reader)];
     const json = decoding.readVarString(reader);
-    const state: unknown = json.length <= cursorMaxLength ? JSON.parse(json) : undefined;
-    if (typeof state !== 'object') throw new TypeError('A cursor is too large, or is not an object.');
+    if (json.length > cursorMaxLength || !Number.isSafeInteger(clock)) continue;
+    const state: unknown = JSON.parse(json);
+    if (typeof state !== 'object') throw new TypeError('A cursor is not an object.');
     cursors.push({ client, clock, state });
   }
   return cursors;
@@ -79,9 +83,16 @@ const frameOf = (header: readonly number[], body: Uint8Array): Uint8Array =>
 export const stateVectorFrame = (doc: Y.Doc): Uint8Array =>
   frameOf([sync, stateVector], Y.encodeStateVector(doc));
 
-/** Returns the frame in chunks, because it may be the whole document. */
-export const missingUpdatesFrame = (doc: Y.Doc, vector: Uint8Array): Uint8Array[] =>
-  chunksOf([sync, missingUpdates], encodeDocument(doc, vector));
+/** Returns each frame in chunks. The provider reconnects unless a whole frame arrives every 30 seconds. */
+export const missingUpdatesFrames = (doc: Y.Doc, vector: Uint8Array): Uint8Array[][] =>
+  splitDocument(doc, vector).map((part, index, parts) =>
+    chunksOf([sync, index === parts.length - 1 ? missingUpdates : update], part),
+  );
+
+export const flushFrame = Uint8Array.of(messageTypes.flush);
+
+export const pieceFrame = (bytes: Uint8Array, isLast: boolean): Uint8Array =>
+  Buffer.concat([Uint8Array.of(isLast ? messageTypes.lastPiece : messageTypes.piece), bytes]);
 
 export const updateFrame = (bytes: Uint8Array): Uint8Array => frameOf([sync, update], bytes);
 

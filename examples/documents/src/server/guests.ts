@@ -1,4 +1,4 @@
-// A placeholder for real authentication. A tab makes up a random token, and is the user that its hash names.
+// A placeholder for real authentication. A browser makes up a random token, and is the user that its hash names.
 
 import { createHash } from 'node:crypto';
 import type { User } from '@actor/core';

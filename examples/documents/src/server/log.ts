@@ -4,7 +4,7 @@
 import { collection } from '@actor/core';
 import * as Y from 'yjs';
 import { adoptBlob, type BlobRef, deleteBlob, readBlob, writeBlob } from '../blobs/index.ts';
-import { applySnapshot, applyUpdate, encodeDocument } from './encoding.ts';
+import { applySnapshot, applyUpdate, contentBytesOf, encodeDocument } from './encoding.ts';
 import { type Context, Document, type LogRange } from './protocol.ts';
 
 const Log = collection<Uint8Array | BlobRef>('log');
@@ -33,17 +33,9 @@ export function tryApply(ctx: Context, doc: Y.Doc, update: Uint8Array): boolean 
   }
 }
 
-/** Estimates the size of what a transaction has deleted, which its update doesn't show: an image is one character. */
 function deletedBytesOf(transaction: Y.Transaction): number {
   let bytes = 0;
-  Y.iterateDeletedStructs(transaction, transaction.deleteSet, (struct) => {
-    if (!(struct instanceof Y.Item)) return;
-    const { content, length } = struct;
-    if (content instanceof Y.ContentBinary) bytes += content.content.length;
-    else if (!(content instanceof Y.ContentEmbed)) bytes += length;
-    else
-      bytes += (content.embed instanceof Uint8Array ? content.embed : JSON.stringify(content.embed)).length;
-  });
+  Y.iterateDeletedStructs(transaction, transaction.deleteSet, (struct) => (bytes += contentBytesOf(struct)));
   return bytes;
 }
 

@@ -15,28 +15,29 @@ import {
 import { type Socket, socketMessages, Sockets } from '../sockets/index.ts';
 import type { Cursor } from './frames.ts';
 
-type Forbidden = { forbidden: void };
-const forbidden = refusals<Forbidden>();
+type Forbidden = { forbidden: void; missing: void };
+/** The header `revision` is no longer that of the document. */
+type Outdated = Forbidden & { outdated: void };
 const title = z.string().max(titleMaxLength);
 const access = z.enum(['editor', 'reader', 'none']);
 
 export const Document = protocol('document', {
   /** Call it through `createDocument`, which checks the owner's limit. */
-  create: ask(title, z.void(), forbidden),
+  create: ask(title, z.void(), refusals<Forbidden>()),
   /** Makes the caller a member, if the link admits them. */
   join: ask<void, void, Forbidden & { full: void }>(),
   info: ask<void, DocumentInfo, Forbidden>(),
-  rename: ask(title, z.void(), forbidden),
-  shareLink: ask(access, z.void(), forbidden),
+  rename: ask(title, z.void(), refusals<Outdated>()),
+  shareLink: ask(access, z.void(), refusals<Outdated>()),
   share: ask(
     z.object({ user: z.string().max(100), access }),
     z.void(),
-    refusals<Forbidden & { full: void }>(),
+    refusals<Outdated & { full: void }>(),
   ),
   remove: ask<void, void, Forbidden>(),
 
   content: ask<void, Uint8Array, Forbidden>(),
-  addVersion: ask<BlobRef, void, Forbidden>(),
+  addVersion: ask<{ key: string; blob: BlobRef }, void, Forbidden>(),
   version: stream<string, Uint8Array, Forbidden & { notFound: void }>(),
 
   // The document sends these to itself.
@@ -65,6 +66,7 @@ export interface Host {
 /** @param _ - the entity's `args` */
 export const state = (_: Host) => ({
   title: '',
+  revision: undefined as number | undefined,
   linkAccess: 'none' as Access,
   members: new Map<string, Role | 'none'>(),
   snapshot: null as BlobRef | null,
@@ -80,8 +82,10 @@ export interface Local {
   /** Has every stored update, and no other. It is loaded on first use. */
   doc: Y.Doc | undefined;
   readonly sockets: Sockets<Cursor>;
-  /** The sockets that have asked for the updates that they lack. */
+  /** The sockets that have been sent the updates that they lack. */
   readonly synced: WeakSet<Socket<Cursor>>;
+  /** For each socket, how many of its large updates are being written, and whether a flush waits for them. */
+  readonly uploads: WeakMap<Socket<Cursor>, { count: number; isFlushing: boolean }>;
   /** The large updates that are being written as blobs. Each function shows its update once that is adopted. */
   readonly arriving: Map<string, (ctx: Context) => void>;
   arrivingBytes: number;
@@ -96,6 +100,7 @@ export const local = (): Local => ({
   // Half of the queue has room for two editors who each load a full document.
   sockets: new Sockets({ queueMaxBytes: 4 * documentMaxBytes }),
   synced: new WeakSet(),
+  uploads: new WeakMap(),
   arriving: new Map(),
   arrivingBytes: 0,
   deletedBytes: 0,

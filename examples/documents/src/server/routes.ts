@@ -3,11 +3,12 @@
 import { readFileSync } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { pipeline } from 'node:stream/promises';
-import { type ActorRef, withHeaders } from '@actor/core';
-import type { Access } from '../contract.ts';
-import { createDocument, type Handles, isDocumentId, saveVersion } from './app.ts';
+import { type ActorRef, refuse, withHeaders } from '@actor/core';
+import { type Access, documentMaxBytes } from '../contract.ts';
+import { createDocument, type Handles, isDocumentId } from './app.ts';
 import { authenticate } from './guests.ts';
-import type { Document } from './protocol.ts';
+import { Document } from './protocol.ts';
+import { saveVersion } from './versions.ts';
 
 const policy = "default-src 'self'; img-src data:; style-src 'self' 'unsafe-inline'; frame-ancestors 'none'";
 
@@ -21,7 +22,6 @@ const actions = new Map<string, Action>([
   ['PUT title', ({ ask }, query) => ask.rename(query('title'))],
   ['PUT link', ({ ask }, query) => ask.shareLink(query('access') as Access)],
   ['PUT members', ({ ask }, query) => ask.share({ user: query('user'), access: query('access') as Access })],
-  ['POST versions', saveVersion],
 ]);
 
 const loadFile = (path: URL, type: string) => ({ type, body: readFileSync(path) });
@@ -36,7 +36,8 @@ export function routes(handles: Handles, script: string) {
     ['/page.js', { type: 'text/javascript', body: script }],
   ]);
 
-  return async ({ method, url, headers }: IncomingMessage, response: ServerResponse): Promise<unknown> => {
+  return async (request: IncomingMessage, response: ServerResponse): Promise<unknown> => {
+    const { method, url, headers } = request;
     const { pathname, searchParams } = new URL(`http://host${url}`);
     const query = (name: string): string => searchParams.get(name) ?? '';
     const reply = (body: unknown) =>
@@ -53,15 +54,30 @@ export function routes(handles: Handles, script: string) {
       return reply(await libraries.get(subject).ask.list(query('after').slice(0, 64) || undefined));
 
     const [, id = '', part = ''] = /^\/api\/documents\/([^/]+)\/?(.*)$/.exec(pathname) ?? [];
-    if (!isDocumentId(id)) return response.writeHead(404).end();
+    if (!isDocumentId(id)) throw refuse(Document, 'missing');
     if (method === 'PUT' && part === '')
       return reply(await createDocument(handles, { id, owner: subject, title: query('title') }));
-    const document = withHeaders(documents.get(id), { subject });
+    const revision = query('revision').slice(0, 16);
+    const document = withHeaders(documents.get(id), { subject, ...(revision && { revision }) });
     const action = actions.get(`${method} ${part}`);
     if (action) return reply(await action(document, query));
+    if (method === 'PUT' && part === 'versions') {
+      const outline = await readBody(request);
+      const outcome = await saveVersion(document, query('key').slice(0, 64), outline);
+      return outcome === 'invalid' ? response.writeHead(400).end() : reply(outcome);
+    }
     if (method !== 'GET' || part !== 'versions') return response.writeHead(404).end();
     return sendParts(document.stream.version(query('id'))[Symbol.asyncIterator](), response);
   };
+}
+
+/** Returns no bytes if the body is larger than a document. */
+async function readBody(request: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
+  const chunks: Uint8Array[] = [];
+  let bytes = 0;
+  for await (const chunk of request) if ((bytes += chunk.length) <= documentMaxBytes) chunks.push(chunk);
+  // The copy has its own buffer, so a forged length can't read the memory of a buffer pool.
+  return new Uint8Array(Buffer.concat(bytes <= documentMaxBytes ? chunks : []));
 }
 
 /** Reads the first part before it starts the response, so that a refusal still gets its status. */

@@ -1,20 +1,20 @@
 // Connects the WebSockets of one node to their entities. Sockets of the same entity share a link.
 
 import { type ActorRef, type Logger, type Runtime, withHeaders } from '@actor/core';
-import { type ClientSocket, Connection } from './connection.ts';
-import { defaultLimits, type SocketLimits } from './limits.ts';
+import { type ClientOptions, type ClientSocket, Connection } from './connection.ts';
+import { type SettledLimits, type SocketLimits, socketLimitsTable } from './limits.ts';
 import { Link } from './link.ts';
 import type { SocketProtocol } from './messages.ts';
 import { ReceiveBudget } from './receive-budget.ts';
 
 /** The entity of a socket, and its authenticated user. */
-export interface SocketTarget {
+export interface SocketTarget extends ClientOptions {
   /** A ref without headers, because its link serves other users too. */
   readonly entity: ActorRef<SocketProtocol>;
   /** Becomes the `subject` header of the entity's `open`, `frame` and `close`. */
   readonly subject: string;
-  /** The time at which the user's credentials expire, and the socket is closed with 4401. */
-  readonly expiresAtMs?: number | undefined;
+  /** The subprotocol to confirm. A client that hasn't offered it gets the status 400. */
+  readonly protocol?: string | undefined;
 }
 
 export class Bridge {
@@ -22,24 +22,24 @@ export class Bridge {
   readonly budget: ReceiveBudget;
   readonly #runtime: Runtime;
   readonly #logger: Logger;
-  readonly #limits: SocketLimits;
+  readonly #limits: SettledLimits;
   readonly #links = new Map<string, Link>();
   #nextNumber = 0;
 
-  constructor(runtime: Runtime, logger: Logger, limits: Partial<SocketLimits> = {}) {
+  constructor(runtime: Runtime, logger: Logger, limits?: SocketLimits) {
     this.#runtime = runtime;
     this.#logger = logger;
-    this.#limits = { ...defaultLimits, ...limits };
+    this.#limits = socketLimitsTable.read(limits);
     this.budget = new ReceiveBudget(this.#limits.receivedMaxBytes, logger);
   }
 
-  connect(client: ClientSocket, { entity, subject, expiresAtMs = Infinity }: SocketTarget): void {
+  connect(client: ClientSocket, { entity, subject, ...options }: SocketTarget): Connection {
     const link = this.#links.get(entity.address) ?? this.#openLink(entity);
     const number = this.#nextNumber++;
     const connection: Connection = new Connection({
+      ...options,
       client,
       entity: withHeaders(entity, { subject }),
-      expiresAtMs,
       link,
       number,
       budget: this.budget,
@@ -50,6 +50,7 @@ export class Bridge {
     });
     this.connections.add(connection);
     link.add(number, connection);
+    return connection;
   }
 
   #openLink(entity: ActorRef<SocketProtocol>): Link {

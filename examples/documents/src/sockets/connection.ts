@@ -1,12 +1,12 @@
 // Connects one WebSocket to its entity, on the node that holds the WebSocket. Any failure closes the socket, because a
-// frame may have been lost.
+// frame may have been lost. A slow link is no failure: a socket stays open for as long as its bytes move.
 
 import { type ActorRef, isActorError, type Logger, type Runtime, type Timer } from '@actor/core';
 import { InboundQueue } from './inbound-queue.ts';
-import type { SocketLimits } from './limits.ts';
+import type { SettledLimits } from './limits.ts';
 import type { Link, Recipient } from './link.ts';
 import { type CloseReason, closeReasons, type SocketAddress, type SocketProtocol } from './messages.ts';
-import type { Piece } from './pieces.ts';
+import { encodeFrame, type Frame, type Piece, pieceMaxBytes } from './pieces.ts';
 import type { ReceiveBudget } from './receive-budget.ts';
 
 /** The members that are used of a `WebSocket` of the package `ws`. */
@@ -23,15 +23,29 @@ export interface ClientSocket {
   terminate(): void;
 }
 
-export interface ConnectionOptions {
+export interface ClientOptions {
+  /** The time at which the user's credentials expire. The socket is then closed with 4501. */
+  readonly expiresAtMs?: number | undefined;
+  /**
+   * A frame that the client ignores, for a client that reconnects if it receives nothing. While its bytes arrive, it
+   * gets this frame whenever it has been sent nothing for a third of `pingMs`.
+   */
+  readonly heartbeat?: Frame | undefined;
+  /**
+   * Turns each piece of a large binary frame into a frame of its own, which the client must join. A browser reports
+   * only whole frames, so it can't otherwise tell a slow download from a dead connection.
+   */
+  readonly wrapPiece?: ((bytes: Uint8Array, isLast: boolean) => Uint8Array) | undefined;
+}
+
+export interface ConnectionOptions extends ClientOptions {
   readonly client: ClientSocket;
   /** The ref with the client's headers. */
   readonly entity: ActorRef<SocketProtocol>;
-  readonly expiresAtMs: number;
   readonly link: Link;
   readonly number: number;
   readonly budget: ReceiveBudget;
-  readonly limits: SocketLimits;
+  readonly limits: SettledLimits;
   readonly runtime: Runtime;
   readonly logger: Logger;
   readonly onEnd: () => void;
@@ -46,6 +60,9 @@ export class Connection implements Recipient {
   /** Set once the client has closed. The frames that it sent before are still handled. */
   #clientCode: number | undefined;
   #isSilent = false;
+  #isWithinFrame = false;
+  #sentAtMs: number;
+  #bytesSincePing = 0;
   /** The timeout of the link until the socket opens, and then the next ping. */
   #timer: Timer;
   #rateTimer: Timer | undefined;
@@ -54,6 +71,7 @@ export class Connection implements Recipient {
     const { client, link, number, limits, runtime } = (this.#options = options);
     this.#address = { link: link.id, socket: number };
     this.#inbound = new InboundQueue(limits);
+    this.#sentAtMs = runtime.monotonicMs();
     this.#timer = runtime.after(limits.timeoutMs, () => this.close(closeReasons.interrupted));
     client.on('pong', () => (this.#isSilent = false));
     client.on('message', (bytes, isBinary) => {
@@ -70,9 +88,10 @@ export class Connection implements Recipient {
 
   open(): void {
     if (this.#stage !== 'waiting') return;
+    const { entity, expiresAtMs = Infinity, link, limits, runtime } = this.#options;
+    if (expiresAtMs <= runtime.wallMs()) return this.close(closeReasons.expired);
     this.#stage = 'opening';
     this.#timer.cancel();
-    const { entity, link, limits } = this.#options;
     entity.ask.socketOpen(this.#address, { timeoutMs: limits.timeoutMs }).then(
       (isLinked) => {
         if (!isLinked) return link.end();
@@ -85,14 +104,33 @@ export class Connection implements Recipient {
     );
   }
 
-  /** Sends a piece as a WebSocket fragment. The client's WebSocket joins them, so this node never holds the frame. */
+  /** Call it whenever bytes arrive. A client can't answer a ping in the middle of a frame. */
+  noteBytes(): void {
+    this.#isSilent = false;
+    const { heartbeat, limits, runtime } = this.#options;
+    if (heartbeat === undefined || this.#isWithinFrame) return;
+    if (runtime.monotonicMs() - this.#sentAtMs >= limits.pingMs / 3)
+      this.send({ ...encodeFrame(heartbeat), isLast: true });
+  }
+
+  /** Sends a piece at once, and the client joins them, so this node never holds the frame. */
   send({ bytes, isText, isLast }: Piece): void {
     if (this.#stage === 'ended' || this.#clientCode !== undefined) return;
-    const { client, limits, logger, entity } = this.#options;
+    const { client, limits, logger, entity, runtime, wrapPiece } = this.#options;
     const unsentBytes = client.bufferedAmount + bytes.length;
-    if (unsentBytes <= limits.unsentMaxBytes) return client.send(bytes, { binary: !isText, fin: isLast });
-    logger.warn({ entity: entity.address, unsentBytes }, 'disconnected a client that exceeds unsentMaxBytes');
-    this.terminate();
+    if (unsentBytes > limits.unsentMaxBytes) {
+      const details = { entity: entity.address, unsentBytes };
+      logger.warn(details, 'disconnected a client that exceeds unsentMaxBytes');
+      return this.terminate();
+    }
+    const isWrapped = wrapPiece !== undefined && !isText && (this.#isWithinFrame || !isLast);
+    this.#isWithinFrame = !isLast;
+    this.#sentAtMs = runtime.monotonicMs();
+    client.send(isWrapped ? wrapPiece(bytes, isLast) : bytes, { binary: !isText, fin: isWrapped || isLast });
+    // The timer's ping waits behind all unsent bytes. The pongs of these pings show that a slow client is still reading.
+    if ((this.#bytesSincePing += bytes.length) < pieceMaxBytes) return;
+    this.#bytesSincePing = 0;
+    client.ping();
   }
 
   close({ code, reason }: CloseReason): void {
@@ -152,11 +190,11 @@ export class Connection implements Recipient {
   }
 
   #scheduleCheck(): void {
-    const { client, expiresAtMs, limits, runtime } = this.#options;
+    const { client, expiresAtMs = Infinity, limits, runtime } = this.#options;
     const leftMs = expiresAtMs - runtime.wallMs();
     const expiresFirst = leftMs <= limits.pingMs;
     this.#timer = runtime.after(Math.max(0, Math.min(leftMs, limits.pingMs)), () => {
-      if (expiresFirst) return this.close(closeReasons.unauthenticated);
+      if (expiresFirst) return this.close(closeReasons.expired);
       if (this.#isSilent && this.#inbound.isEmpty) return this.terminate();
       this.#isSilent = true;
       client.ping();

@@ -5,7 +5,8 @@ import type { ActorRef, Headers, Logger } from '@actor/core';
 import { closeReasons, type SocketAddress, type SocketProtocol } from './messages.ts';
 import { decodeFrame, type Frame, type Piece } from './pieces.ts';
 import { SendQueue } from './send-queue.ts';
-import { type Socket, SocketEntry, type Sockets, type Transaction } from './sockets.ts';
+import { type Socket, SocketEntry } from './socket-table.ts';
+import { type Sockets, table, type Transaction } from './sockets.ts';
 
 interface HasSockets<D> {
   readonly local: { readonly sockets: Sockets<D> };
@@ -51,15 +52,12 @@ export function socketHandlers<C extends Transaction & HasSockets<D>, D = undefi
     socketLink: serveLink<D>,
 
     async socketOpen(ctx: C, address: SocketAddress): Promise<boolean> {
-      const { sockets } = ctx.local;
+      const sockets = ctx.local.sockets[table];
       const queue = sockets.queues.get(address.link);
       if (queue === undefined) return false;
       const socket = new SocketEntry<D>(address, queue, ctx.headers?.['subject']);
-      if (sockets.size >= sockets.limits.socketsMax) {
-        ctx.log.warn(
-          { socketsMax: sockets.limits.socketsMax },
-          'rejected a socket, because the entity is full',
-        );
+      if (sockets.size >= sockets.socketsMax) {
+        ctx.log.warn({ socketsMax: sockets.socketsMax }, 'rejected a socket, because the entity is full');
         socket.abort(closeReasons.tooManySockets);
         return true;
       }
@@ -71,7 +69,7 @@ export function socketHandlers<C extends Transaction & HasSockets<D>, D = undefi
 
     socketPiece(ctx: C, { index, piece, ...address }: SocketAddress & { index: number; piece: Piece }): void {
       const { sockets } = ctx.local;
-      const socket = sockets.find(address);
+      const socket = sockets[table].find(address);
       if (socket === undefined) return;
       // The handler that closed the socket may have been rolled back.
       if (socket.closing !== undefined) return sockets.close(ctx, socket, socket.closing);
@@ -85,23 +83,23 @@ export function socketHandlers<C extends Transaction & HasSockets<D>, D = undefi
     },
 
     async socketClose(ctx: C, { code, ...address }: SocketAddress & { code: number }): Promise<void> {
-      const socket = ctx.local.sockets.find(address);
+      const socket = ctx.local.sockets[table].find(address);
       if (socket === undefined) return;
-      ctx.local.sockets.remove(socket);
+      ctx.local.sockets[table].remove(socket);
       if (socket.isAccepted) await listener.close?.(ctx, socket, code);
     },
   };
 }
 
 async function* serveLink<D>(ctx: LinkContext<D>, link: string) {
-  const { sockets } = ctx.local;
+  const sockets = ctx.local.sockets[table];
   const queue = new SendQueue();
   sockets.queues.set(link, queue);
   try {
     yield* queue.batches(ctx.signal);
   } finally {
     sockets.queues.delete(link);
-    for (const socket of sockets.entriesOf(queue)) {
+    for (const socket of sockets.entries().filter((entry) => entry.queue === queue)) {
       socket.abort(closeReasons.lost);
       if (ctx.stopping.aborted) continue;
       ctx.self.ask

@@ -1,14 +1,14 @@
 // The pieces that a client has sent and the entity hasn't confirmed. It decides when the next may leave: a client
 // stays within its rates, with a burst of one second, and has only a small window of pieces in flight.
 
-import type { SocketLimits } from './limits.ts';
+import type { SettledLimits } from './limits.ts';
 import { type EncodedFrame, type Piece, pieceMaxBytes, split, weightOf } from './pieces.ts';
 
 const burstMs = 1_000;
 const windowBytes = 2 * pieceMaxBytes;
 
 export class InboundQueue {
-  readonly #limits: SocketLimits;
+  readonly #limits: SettledLimits;
   readonly #waiting: Piece[] = [];
   /** The size of each frame whose last piece is unconfirmed. */
   readonly #frameSizes: number[] = [];
@@ -17,7 +17,7 @@ export class InboundQueue {
   /** The time by which the client's rates have paid for all pieces taken so far. */
   #paidAtMs = -Infinity;
 
-  constructor(limits: SocketLimits) {
+  constructor(limits: SettledLimits) {
     this.#limits = limits;
   }
 

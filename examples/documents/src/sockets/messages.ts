@@ -23,7 +23,7 @@ export type Delivery =
   | { readonly to: readonly number[]; readonly piece: Piece }
   | { readonly to: readonly number[]; readonly close: CloseReason };
 
-/** Spread these into an entity's protocol. Never expose them through a gateway. */
+/** Spread these into an entity's protocol. A gateway can't expose a link or open a socket, because they have no schema. */
 export const socketMessages = {
   socketLink: stream<string, readonly Delivery[]>(),
   /** Replies with false if the entity doesn't know the link. */
@@ -34,7 +34,10 @@ export const socketMessages = {
 
 export type SocketProtocol = Protocol<typeof socketMessages>;
 
-/** The reasons for which this folder closes a socket. A client should reconnect after the codes 1011 to 1013. */
+/**
+ * The reasons for which this folder closes a socket. A client should reconnect after the codes 1011 to 1013, and with
+ * new credentials after 4501.
+ */
 export const closeReasons = {
   lost: { code: 1006, reason: 'The connection was lost.' },
   failed: { code: 1011, reason: 'The server failed to handle the socket.' },
@@ -42,5 +45,6 @@ export const closeReasons = {
   stopping: { code: 1012, reason: 'The node is shutting down.' },
   tooManySockets: { code: 1013, reason: 'The entity has too many sockets.' },
   queueFull: { code: 1013, reason: "The entity's send queue is full." },
-  unauthenticated: { code: 4401, reason: 'The credentials are invalid or have expired.' },
+  unauthenticated: { code: 4401, reason: 'The credentials are invalid.' },
+  expired: { code: 4501, reason: 'The credentials have expired.' },
 } as const satisfies Record<string, CloseReason>;

@@ -8,21 +8,28 @@ import type { Logger, Runtime } from '@actor/core';
 import { attachEndpoint, refuseUpgrade } from '@actor/core/plugin';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { Bridge, type SocketTarget } from './bridge.ts';
-import { defaultLimits, type SocketLimits } from './limits.ts';
+import { type SettledLimits, type SocketLimits, socketLimitsTable } from './limits.ts';
 import { closeReasons } from './messages.ts';
 import type { ReceiveBudget } from './receive-budget.ts';
 
 export interface SocketServerOptions {
   /** The start of the paths that this server accepts, such as `/rooms/`. */
   readonly path: string;
-  /** Authenticates a request, and returns its entity. After undefined, the socket is closed with 4401. */
-  route(url: URL, request: IncomingMessage): SocketTarget | undefined | Promise<SocketTarget | undefined>;
+  /**
+   * Authenticates a request, and returns its entity. After undefined, the socket is closed with 4401.
+   * @param protocols - the subprotocols that the client offers
+   */
+  route(
+    url: URL,
+    request: IncomingMessage,
+    protocols: readonly string[],
+  ): SocketTarget | undefined | Promise<SocketTarget | undefined>;
   /**
    * The origins of other sites whose pages may connect, such as `https://app.example.com`. Pages of the request's own
    * host always may, and so may clients that are not browsers, which send no origin.
    */
   readonly origins?: readonly string[];
-  readonly limits?: Partial<SocketLimits>;
+  readonly limits?: SocketLimits;
 }
 
 interface Running {
@@ -35,18 +42,23 @@ interface Running {
 export class SocketServer implements NodePart<ClusterManager> {
   readonly name = 'sockets';
   readonly #options: SocketServerOptions;
-  readonly #limits: SocketLimits;
+  readonly #limits: SettledLimits;
   readonly #server: WebSocketServer;
   /** Includes the requests that are still being routed, and the sockets that are closing. */
   readonly #streams = new Set<Duplex>();
+  readonly #chosenProtocols = new WeakMap<IncomingMessage, string | undefined>();
   #running: Running | undefined;
   #isDraining = false;
 
   constructor(options: SocketServerOptions) {
     this.#options = options;
-    this.#limits = { ...defaultLimits, ...options.limits };
-    const maxPayload = this.#limits.frameMaxBytes;
-    this.#server = new WebSocketServer({ noServer: true, clientTracking: false, maxPayload });
+    this.#limits = socketLimitsTable.read(options.limits);
+    this.#server = new WebSocketServer({
+      noServer: true,
+      clientTracking: false,
+      maxPayload: this.#limits.frameMaxBytes,
+      handleProtocols: (_, request) => this.#chosenProtocols.get(request) ?? false,
+    });
   }
 
   attach(server: Server): void {
@@ -90,8 +102,13 @@ export class SocketServer implements NodePart<ClusterManager> {
       refuseUpgrade(stream, '504 Gateway Timeout', 'Routing the socket has timed out.'),
     );
     try {
-      const target = await this.#options.route(new URL(`http://host${request.url}`), request);
+      const offered = request.headers['sec-websocket-protocol']?.split(',').map((name) => name.trim()) ?? [];
+      const target = await this.#options.route(new URL(`http://host${request.url}`), request, offered);
       if (this.#isDraining) return refuseAsUnavailable(stream);
+      if (target?.protocol !== undefined && !offered.includes(target.protocol))
+        return refuseUpgrade(stream, '400 Bad Request', `Offer the subprotocol ${target.protocol}.`);
+      // A browser that has offered a subprotocol reads the close code only if one is confirmed.
+      this.#chosenProtocols.set(request, target ? target.protocol : offered[0]);
       this.#server.handleUpgrade(request, stream, head, (client) => {
         client.on('error', (error) =>
           logger.info({ err: error }, 'closed a socket that sent an invalid frame'),
@@ -99,8 +116,9 @@ export class SocketServer implements NodePart<ClusterManager> {
         countPartialFrames(client, stream, bridge.budget);
         // A browser can read a close code, but not the status of a failed handshake.
         const { code, reason } = closeReasons.unauthenticated;
-        if (target === undefined) client.close(code, reason);
-        else bridge.connect(client, target);
+        if (target === undefined) return client.close(code, reason);
+        const connection = bridge.connect(client, target);
+        stream.on('data', () => connection.noteBytes());
       });
     } catch (error) {
       logger.error({ err: error }, 'failed to route a socket');

@@ -2,21 +2,11 @@
 // a frame leaves after the commit, and never after a rollback, so no client sees a change that isn't stored.
 
 import type { Logger } from '@actor/core';
-import { type CloseReason, closeReasons, type SocketAddress } from './messages.ts';
-import { FrameJoiner, type OutgoingFrame, splitOutgoing, weightOf } from './pieces.ts';
+import { type EntityLimits, entityLimitsTable } from './limits.ts';
+import { type CloseReason, closeReasons } from './messages.ts';
+import { type OutgoingFrame, splitOutgoing, weightOf } from './pieces.ts';
 import type { SendQueue } from './send-queue.ts';
-
-export interface EntityLimits {
-  /** The most sockets of one entity. Further sockets are closed with 1013. */
-  readonly socketsMax: number;
-  /**
-   * The most bytes that wait for one node. A frame that doesn't fit closes its recipients with 1013. `send` may use
-   * only half, so that large replies to some sockets leave room for the broadcasts to the others.
-   */
-  readonly queueMaxBytes: number;
-}
-
-const defaultLimits: EntityLimits = { socketsMax: 1_000, queueMaxBytes: 8 * 2 ** 20 };
+import { type Socket, type SocketEntry, SocketTable } from './socket-table.ts';
 
 /** The part of a `durable()` handler's context that sending needs. */
 export interface Transaction {
@@ -24,74 +14,39 @@ export interface Transaction {
   afterCommit(body: () => unknown): void;
 }
 
-/** One client's connection. `D` is what the application remembers about it. */
-export interface Socket<D = undefined> {
-  /** The `subject` header that the socket was opened with. */
-  readonly subject: string | undefined;
-  data: D | undefined;
-  /** Closes the socket at once, without the frames of uncommitted handlers. Unlike `close`, it needs no handler. */
-  abort(why: CloseReason): void;
-}
-
-/** A socket with the members that only this folder uses. */
-export class SocketEntry<D> implements Socket<D> {
-  readonly subject: string | undefined;
-  readonly address: SocketAddress;
-  readonly queue: SendQueue;
-  readonly joiner = new FrameJoiner();
-  data: D | undefined;
-  /** True once `open` has been committed without closing the socket. */
-  isAccepted = false;
-  /** Set when a handler has asked to close the socket. No further frame is handled. */
-  closing: CloseReason | undefined;
-  /** True once nothing more may be sent. */
-  isClosed = false;
-  /** The index of the piece that must come next. */
-  nextIndex = 0;
-
-  constructor(address: SocketAddress, queue: SendQueue, subject: string | undefined) {
-    this.address = address;
-    this.queue = queue;
-    this.subject = subject;
-  }
-
-  abort(why: CloseReason): void {
-    if (!this.isClosed) this.queue.push({ to: [this.address.socket], close: why });
-    this.closing ??= why;
-    this.isClosed = true;
-  }
-}
-
-const keyOf = ({ link, socket }: SocketAddress): string => `${link}/${socket}`;
+/** The key under which `socketHandlers` finds the table. The folder's index doesn't export it. */
+export const table = Symbol('table');
 
 export class Sockets<D = undefined> {
-  readonly limits: EntityLimits;
-  /** The open links, by their ids. Only this folder uses them. */
-  readonly queues = new Map<string, SendQueue>();
-  readonly #entries = new Map<string, SocketEntry<D>>();
+  readonly [table]: SocketTable<D>;
+  readonly #queueMaxBytes: number;
 
-  constructor(limits: Partial<EntityLimits> = {}) {
-    this.limits = { ...defaultLimits, ...limits };
+  constructor(limits?: EntityLimits) {
+    const { socketsMax, queueMaxBytes } = entityLimitsTable.read(limits);
+    this[table] = new SocketTable(socketsMax);
+    this.#queueMaxBytes = queueMaxBytes;
+  }
+
+  /** The number of sockets, including those that are opening or closing. */
+  get size(): number {
+    return this[table].size;
   }
 
   /** Returns the sockets that are open. A socket is among them once its `open` has been committed. */
   all(): Socket<D>[] {
-    return [...this.#entries.values()].filter(({ isAccepted, isClosed }) => isAccepted && !isClosed);
+    return this[table].entries().filter(({ isAccepted, isClosed }) => isAccepted && !isClosed);
   }
 
   /**
-   * Sends a frame after the commit. Don't change its bytes afterwards. For a large reply, pass a function. It runs
-   * only if the socket is then open, so repeated requests can't fill the memory while they wait for a write.
+   * Sends a frame after the commit. Don't change its bytes afterwards. For a large reply, pass a function that returns
+   * its frames. It runs only if the socket is then open, so repeated requests can't fill the memory while they wait.
    */
-  send(ctx: Transaction, socket: Socket<D>, frame: OutgoingFrame | (() => OutgoingFrame)): void {
+  send(ctx: Transaction, socket: Socket<D>, reply: OutgoingFrame | (() => readonly OutgoingFrame[])): void {
+    const entry = socket as SocketEntry<D>;
     ctx.afterCommit(() => {
-      if ((socket as SocketEntry<D>).isClosed) return;
-      deliver(
-        [socket],
-        typeof frame === 'function' ? frame() : frame,
-        this.limits.queueMaxBytes / 2,
-        ctx.log,
-      );
+      if (entry.isClosed) return;
+      for (const frame of typeof reply === 'function' ? reply() : [reply])
+        if (!entry.isClosed) deliver([entry], frame, this.#queueMaxBytes / 2, ctx.log);
     });
   }
 
@@ -101,36 +56,13 @@ export class Sockets<D = undefined> {
     frame: OutgoingFrame,
     isRecipient: (socket: Socket<D>) => boolean = () => true,
   ): void {
-    ctx.afterCommit(() => deliver(this.all().filter(isRecipient), frame, this.limits.queueMaxBytes, ctx.log));
+    ctx.afterCommit(() => deliver(this.all().filter(isRecipient), frame, this.#queueMaxBytes, ctx.log));
   }
 
   /** Handles no further frame of the socket, and closes it after the commit, behind the frames sent so far. */
   close(ctx: Transaction, socket: Socket<D>, why: CloseReason): void {
     (socket as SocketEntry<D>).closing ??= why;
     ctx.afterCommit(() => socket.abort(why));
-  }
-
-  // Only `socketHandlers` uses the remaining members.
-
-  get size(): number {
-    return this.#entries.size;
-  }
-
-  add(entry: SocketEntry<D>): void {
-    this.#entries.set(keyOf(entry.address), entry);
-  }
-
-  find(address: SocketAddress): SocketEntry<D> | undefined {
-    return this.#entries.get(keyOf(address));
-  }
-
-  remove(entry: SocketEntry<D>): void {
-    entry.isClosed = true;
-    this.#entries.delete(keyOf(entry.address));
-  }
-
-  entriesOf(queue: SendQueue): SocketEntry<D>[] {
-    return [...this.#entries.values()].filter((entry) => entry.queue === queue);
   }
 }
 
