@@ -89,6 +89,29 @@ test('a step that wakes after its lease has expired sends nothing, even before i
     }),
   );
   await world.settle(jobs.get('1').run(''));
-  expect(await Promise.all(calls)).toEqual([false, 'ACTOR_LEASE_LOST']);
+  expect(await Promise.all(calls)).toEqual([false, 'WORKFLOW_ENDED']);
   expect(await world.log()).toEqual([]);
+});
+
+test('a call that finds the lease expired does not use up an attempt of its step', async () => {
+  const world = new WalletWorld(1, true);
+  const attempts: number[] = [];
+  const jobs = await world.boot(
+    oneStep(
+      async (step) => {
+        if (attempts.push(step.attempt) === 1) {
+          const woken = world.sleepAt('a', 1);
+          world.pause('a', 30_000);
+          await woken;
+        }
+        await ann(step).pay(1, { key: step.key });
+      },
+      { retry: { max: 0 } },
+    ),
+  );
+  await world.settle(jobs.get('1').start(''));
+  await world.pass(90_000);
+  expect(await world.settle(jobs.get('1').status())).toMatchObject({ state: 'done' });
+  expect(attempts).toEqual([1, 1]);
+  expect(await world.log()).toEqual([-1]);
 });
