@@ -83,7 +83,9 @@ export function stateRefused(
     }
     case 'full': {
       const why = `The store is full: all states together may have at most ${totalMaxBytes} bytes. Delete entities, or raise totalMaxBytes.`;
-      return new ActorError('ACTOR_STORAGE_FULL', why, { details: { limitBytes: totalMaxBytes }, outcome });
+      // The limit alone doesn't tell the two cases apart, because both limits may be equal.
+      const details = { limitBytes: totalMaxBytes, isValueTooLarge: false };
+      return new ActorError('ACTOR_STORAGE_FULL', why, { details, outcome });
     }
   }
 }

@@ -102,7 +102,8 @@ export class StoreMonitor {
     const failure = storeFailureOf(error);
     if (failure === undefined) return;
     // One value that is too large does not mean that the store is full.
-    if (isActorError(error) && error.details['limitBytes'] === this.#valueSizes.maxBytes) return;
+    const { limitBytes, isValueTooLarge } = isActorError(error) ? error.details : {};
+    if (limitBytes === this.#valueSizes.maxBytes && isValueTooLarge !== false) return;
     if (failure === 'unavailable')
       return void (this.#writeOutage = this.#createFailure(key, failure, 'write'));
     if (isStoreFull(error) && this.#runtime.monotonicMs() >= (this.#storeFullFailure?.untilMs ?? -Infinity))
