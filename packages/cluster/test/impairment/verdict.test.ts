@@ -27,6 +27,12 @@ test('a fault that comes and goes adds up, but a rare one does not', () => {
   expect(play(`xx${'.'.repeat(20)}`.repeat(50)).isImpaired).toBe(false);
 });
 
+test('a fault in every fourth round adds up without draining, but short faults that are far apart do not', () => {
+  const long = { patienceMs: 8_000, holdsLock: false };
+  expect([15, 16].map((count) => play('x...'.repeat(count), long).isImpaired)).toEqual([false, true]);
+  expect(play(`xx${'.'.repeat(8)}`.repeat(50), long).isImpaired).toBe(false);
+});
+
 test('a short fault costs the same short time, however often it recurs', () => {
   const verdict = new Verdict();
   const costs = Array.from({ length: 20 }, () => recoveryMs(play('xxxx', plain, verdict)));

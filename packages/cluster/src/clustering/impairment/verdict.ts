@@ -7,6 +7,11 @@ const lockPatienceMs = 6_000;
 const excessMaxMs = 4_000;
 /** The time in which the largest possible sum drains. A node is impaired for at most this long after its fault. */
 const recoveryMaxMs = 30_000;
+/**
+ * A gap between two periods behind drains nothing, if it is shorter than this part of the patience. Packet loss
+ * fails the probes of only some rounds, and the others would drain the sum about as fast as it grows.
+ */
+const shortGapFraction = 0.5;
 
 export interface Patience {
   /** For how long a node without locks may be behind before it counts as impaired. */
@@ -16,6 +21,9 @@ export interface Patience {
 
 export class Verdict {
   #behindMs = 0;
+  /** The sum at the end of the last period behind, and the time since then. */
+  #peakMs = 0;
+  #gapMs = Infinity;
   #isImpaired = false;
 
   get isImpaired(): boolean {
@@ -24,7 +32,9 @@ export class Verdict {
 
   /** Adds a period in which the node was behind. */
   recordBehind(ms: number, { patienceMs, holdsLock }: Patience): void {
-    this.#behindMs = Math.min(this.#behindMs + ms, maxMsOf(patienceMs));
+    if (this.#gapMs < shortGapFraction * patienceMs) this.#behindMs = this.#peakMs;
+    this.#peakMs = this.#behindMs = Math.min(this.#behindMs + ms, maxMsOf(patienceMs));
+    this.#gapMs = 0;
     this.#isImpaired ||= this.#behindMs >= Math.max(patienceMs, holdsLock ? lockPatienceMs : 0);
   }
 
@@ -36,6 +46,7 @@ export class Verdict {
   /** Adds a period in which the node kept up. */
   recordKeptUp(ms: number, { patienceMs }: Patience): void {
     const maxMs = maxMsOf(patienceMs);
+    this.#gapMs += ms;
     this.#behindMs = Math.max(0, Math.min(this.#behindMs, maxMs) - (ms * maxMs) / recoveryMaxMs);
     this.#isImpaired &&= this.#behindMs > 0;
   }
