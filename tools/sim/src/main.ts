@@ -31,8 +31,8 @@ const usage = `Usage:
   pnpm sim lasting --backend b           ${backends.join(', ')}
   pnpm sim lasting --fault f             ${faultNames.join(', ')}
   pnpm sim lasting --victim v            ${roles.join(', ')}, all
-  pnpm sim lasting --seconds s           the length of the fault (default: 300, and 60 for a load)
-  pnpm sim lasting --deploy              a load, with a rolling deploy (default: a third of the loads)
+  pnpm sim lasting --seconds s           the length of the fault (default: 300, 120 for a full store, and 60 for a load)
+  pnpm sim lasting --deploy              a load, a full store or a fan-out, with a rolling deploy (default: a third of them)
   pnpm sim lasting --copies              instead, a store fails over, restarts, is copied and is restored, between deploys and crashes
   pnpm sim ledger [--seeds N] [--first-seed S | --fresh] [--minutes m]   generated workflows under retries, cancels, deploys and crashes
   pnpm sim ledger --release 4187d223     the workers start on that release, get today's code, go back, and are upgraded

@@ -12,7 +12,7 @@ test('a gossip node behind a very slow link makes no healthy node restart', asyn
 });
 
 test('a replica behind a lossy link doesn’t make its node flap', async () => {
-  const job = { simulation: 'lasting', seed: 77, size: { faultsMs: 20_000 } } as const;
+  const job = { simulation: 'lasting', seed: 77, size: { fault: 'lossy-peers', faultsMs: 20_000 } } as const;
   expect((await simulateLasting(job)).failure).toBeUndefined();
 });
 
@@ -74,5 +74,20 @@ test('nodes follow their store through a failover, a deploy and a copy', async (
 
 test('nodes that stop while they lose their leader leave the shard table', async () => {
   const size = { fault: 'leaderless-stops', backend: 'log', nodes: 3 };
+  expect((await simulateLasting({ simulation: 'lasting', seed: 1, size })).failure).toBeUndefined();
+});
+
+test('a node gives up in time if its database link loses a fifth of its packets', async () => {
+  const size = { fault: 'lossy-database', faultsMs: 60_000 };
+  const { failure, summary } = await simulateLasting({ simulation: 'lasting', seed: 104_570, size });
+  expect(summary).toContain('20% of packets');
+  expect(failure).toBeUndefined();
+});
+
+test.each([
+  { fault: 'full-store', backend: 'disk' },
+  { fault: 'fan-out', backend: 'database' },
+])('the model holds through a $fault and a deploy', async (choices) => {
+  const size = { ...choices, nodes: 3, deploy: true };
   expect((await simulateLasting({ simulation: 'lasting', seed: 1, size })).failure).toBeUndefined();
 });

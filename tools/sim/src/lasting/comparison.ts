@@ -10,7 +10,7 @@
 //   One such burst is allowed.
 // - Chance can have lasting effects too, such as the node on which a deploy leaves the busy entities. The run must
 //   therefore be worse than each of several control runs, whose schedules differ from each other.
-import type { Problem } from './verdict.ts';
+import type { Problem } from './injection.ts';
 import { type Call, callsPerSecond, callTimeoutMs } from './workload.ts';
 
 const slowCallMs = 1_000;

@@ -32,9 +32,10 @@ export class LinkedDatabase {
   /** The keys whose saves wait for a row lock, and hold their connection meanwhile. */
   readonly lockedKeys = new Set<unknown>();
   readonly #simulation: Simulation;
-  readonly #states = new Database('main', () => undefined);
+  readonly #states: Database;
 
-  constructor(simulation: Simulation) {
+  constructor(simulation: Simulation, totalMaxBytes?: number) {
+    this.#states = new Database('main', () => undefined, totalMaxBytes);
     this.#simulation = simulation;
     const tables = new SimulatedDatabase();
     tables.begin(simulation);

@@ -1,6 +1,7 @@
 // The nodes of `pnpm sim lasting`. Each hosts everything, and has separate disks for its log and its replica.
 import { ClusterManager, replicatedState } from '@actor/cluster';
-import { type Logger, silentLogger, type StateStoreFactory } from '@actor/core';
+import { type Logger, silentLogger, type StateStore, type StateStoreFactory } from '@actor/core';
+import { storeObservers } from '@actor/core/internal';
 import { type FileSystem, messageOf } from '@actor/core/plugin';
 import { FaultNetwork, SimulatedFiles, type SimulatedRuntime, type Simulation } from '@actor/core/testkit';
 import { gossip } from '@actor/gossip';
@@ -10,6 +11,7 @@ import { memory, memoryFabric } from '@actor/transport-memory';
 import { ConnectionPool } from './connection-pool.ts';
 import { LinkedDatabase } from './database.ts';
 import { createChief, createJournal } from './entities.ts';
+import { Effects, hostFolders } from './folders.ts';
 import { hasStoreGroup, isLoad, type Plan, type Role } from './plan.ts';
 
 export const shardCount = 30;
@@ -27,7 +29,7 @@ interface Observer {
   onSingletonAct(node: string, epoch: number | undefined): void;
   /** Called when a deploy has replaced a node, and the new one is ready. */
   onReplaced(node: Node): void;
-  /** Receives the nodes' log lines. If it is undefined, the nodes don't log. */
+  /** Receives the nodes' log lines. */
   readonly onLog: ((line: string) => void) | undefined;
 }
 
@@ -39,6 +41,9 @@ export class Deployment {
   readonly simulation: Simulation;
   readonly network: FaultNetwork;
   readonly database: LinkedDatabase;
+  readonly effects = new Effects();
+  /** The warnings and errors that the nodes have logged. */
+  readonly warnings: string[] = [];
   readonly #plan: Plan;
   readonly #observer: Observer;
   readonly #fabric = memoryFabric();
@@ -52,7 +57,7 @@ export class Deployment {
     const noticeMs = simulation.random('network').pick([0, 5_000]);
     this.network = new FaultNetwork({ seed: simulation.seed, noticeMs });
     this.network.set(healthyLink);
-    this.database = new LinkedDatabase(simulation);
+    this.database = new LinkedDatabase(simulation, plan.totalMaxBytes);
     this.#nodes = Array.from({ length: plan.nodes }, (_, at) => this.createNode(`n${at}`));
   }
 
@@ -147,7 +152,7 @@ export class Deployment {
 
   createNode(name: string, disks = this.#createDisks(name), version = firstVersion) {
     const { simulation, database } = this;
-    const { backend, nodes, hasGossip } = this.#plan;
+    const { backend, nodes, hasGossip, entitiesMaxBytes } = this.#plan;
     const observer = this.#observer;
     const runtime = simulation.runtime(name);
     if (this.#plan.part === 'processor') {
@@ -170,14 +175,24 @@ export class Deployment {
       consensus: backend === 'database' ? database.consensus : raft({ storage }),
       ...(hasGossip && { gossip: gossip() }),
       ...this.#protection,
-      logger: observer.onLog === undefined ? silentLogger : createLogger(name, observer.onLog),
+      entitiesMaxBytes,
+      logger: createLogger(name, (line) => {
+        if (!line.startsWith(`${name} info`)) this.warnings.push(line);
+        observer.onLog?.(line);
+      }),
     });
+    const stores: StateStore[] = [];
+    storeObservers.set(runtime, (created) => void stores.push(created));
     const pool = new ConnectionPool(runtime);
     const store = this.#createStore(name, runtime, pool);
     const journals = cluster.entities(createJournal(runtime), { store, shards: shardCount });
     const singleton = createChief((epoch) => observer.onSingletonAct(name, epoch));
     const chief = cluster.singleton(singleton, { name: 'chief', store });
-    return { name, runtime, disks, pool, cluster, journals, chief };
+    const application =
+      this.#plan.part === 'limit'
+        ? hostFolders(cluster, store, { runtime, effects: this.effects, nowMs: () => simulation.nowMs })
+        : undefined;
+    return { name, runtime, disks, pool, stores, cluster, journals, chief, application };
   }
 
   #createDisks(name: string): Disks {
@@ -189,12 +204,15 @@ export class Deployment {
   }
 
   #createStore(name: string, runtime: SimulatedRuntime, pool: ConnectionPool): StateStoreFactory {
-    const { backend, fault } = this.#plan;
+    const { backend, fault, totalMaxBytes } = this.#plan;
     // Behind a slow link, the real store batches its calls. This one doesn't, so it would fill the pool too soon.
     if (!hasStoreGroup(backend))
       return () => this.database.connect(name, runtime, isLoad(fault) ? pool : undefined);
-    if (backend !== 'disk') return replicatedState();
-    return replicatedState({ storage: simulatedReplica({ dir: replicaDir, pendingMaxBytes }) });
+    if (backend !== 'disk') return replicatedState({ totalMaxBytes });
+    return replicatedState({
+      totalMaxBytes,
+      storage: simulatedReplica({ dir: replicaDir, pendingMaxBytes }),
+    });
   }
 
   async #waitUntilReady(): Promise<void> {

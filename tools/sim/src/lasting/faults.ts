@@ -2,13 +2,15 @@
 import type { LinkConditions, RandomStream } from '@actor/core/testkit';
 import { drawBusyNodes } from './busy-nodes.ts';
 import { type Deployment, healthyLink, type Node } from './deployment.ts';
+import { drawFanOut } from './fan-out.ts';
+import { drawFullStore } from './full-store.ts';
 import type { Hiccups, Injection, Target } from './injection.ts';
 import { drawLoad } from './loads.ts';
-import { isLoad, type Plan } from './plan.ts';
+import { type FaultName, isLoad, type Plan } from './plan.ts';
 import { drawSlowJoin } from './slow-join.ts';
 import { drawStops } from './stops.ts';
 
-export interface Fault {
+export interface Fault extends Pick<Injection, 'check'> {
   readonly description: string;
   /** The nodes that may give up: the faulty ones, and the other end of a single faulty link. */
   readonly ends: readonly Node[];
@@ -21,12 +23,21 @@ const delaysMs = [20, 100, 300, 750, 2_000, 5_000];
 const lossRates = [0.01, 0.05, 0.2, 0.5];
 const syncDelaysMs = [20, 100, 500, 1_500, 3_000, 10_000];
 
+const faultsWithoutVictim: Partial<Record<FaultName, (target: Target) => Injection>> = {
+  'slow-join': drawSlowJoin,
+  'leaderless-stops': drawStops,
+  'full-store': drawFullStore,
+  'fan-out': drawFanOut,
+};
+
 export function drawFault(deployment: Deployment, plan: Plan, random: RandomStream): Fault {
-  if (plan.part === 'copy' || plan.part === 'leader') {
-    const draw = plan.part === 'copy' ? drawSlowJoin : drawStops;
-    const { severity, hold } = draw({ deployment, plan, random, victims: [] });
+  const draw = faultsWithoutVictim[plan.fault];
+  if (draw !== undefined) {
+    const { severity, hold, ...rest } = draw({ deployment, plan, random, victims: [] });
+    const name = severity === undefined ? plan.fault : `${plan.fault} (${severity})`;
     return {
-      description: severity === undefined ? plan.fault : `${plan.fault} (${severity})`,
+      ...rest,
+      description: plan.hasDeploy ? `${name}, with a deploy` : name,
       ends: [],
       hiccups: undefined,
       hold: async () => void (await hold()),

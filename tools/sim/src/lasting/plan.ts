@@ -18,7 +18,7 @@ const partsByBackend = {
 
 /**
  * The part that each fault hits. `peer` is the link to one other node, and `peers` the links to all of them. A load breaks
- * nothing, but keeps the `pool` of database connections or an `entity` busy.
+ * nothing, but keeps the `pool` of database connections or an `entity` busy. A `limit` is that of the store or of the memory.
  */
 const partByFault = {
   'broken-peer': 'peer',
@@ -41,6 +41,8 @@ const partByFault = {
   'hiccuping-replica': 'replica',
   'slow-join': 'copy',
   'leaderless-stops': 'leader',
+  'full-store': 'limit',
+  'fan-out': 'limit',
   'read-only-database': 'database',
   'full-pool': 'pool',
   'locked-row': 'pool',
@@ -66,6 +68,8 @@ export interface Plan {
   readonly hasLocks: boolean;
   /** Whether all nodes are replaced during the load, one after another. */
   readonly hasDeploy: boolean;
+  readonly totalMaxBytes: number | undefined;
+  readonly entitiesMaxBytes: number | undefined;
   readonly fault: FaultName;
   readonly faultMs: number;
   readonly part: (typeof partByFault)[FaultName];
@@ -78,17 +82,19 @@ const isLink = (fault: FaultName): boolean => ['peer', 'peers'].includes(partByF
 const isBusy = (fault: FaultName): boolean => partByFault[fault] === 'processor';
 
 /** These faults choose their nodes themselves. */
-const hasNoVictim = (fault: FaultName): boolean => ['copy', 'leader'].includes(partByFault[fault]);
+const hasNoVictim = (fault: FaultName): boolean => ['copy', 'leader', 'limit'].includes(partByFault[fault]);
 
 const canHitAll = (fault: FaultName): boolean =>
   !isLink(fault) && fault !== 'paused-deploy' && !hasNoVictim(fault);
 
 export const isLoad = (fault: FaultName): boolean => ['pool', 'entity'].includes(partByFault[fault]);
 
+const canHaveDeploy = (fault: FaultName): boolean => isLoad(fault) || partByFault[fault] === 'limit';
+
 export const hasStoreGroup = (backend: Backend): boolean => backend !== 'database' && backend !== 'mixed';
 
 const hasPart = (backend: Backend, fault: FaultName): boolean =>
-  isLink(fault) || [...partsByBackend[backend], 'entity', 'processor'].includes(partByFault[fault]);
+  isLink(fault) || [...partsByBackend[backend], 'entity', 'processor', 'limit'].includes(partByFault[fault]);
 
 /**
  * Both of two Raft nodes vote, so a fault of their link or of a log costs the quorum, and so does a deploy. A fault of the
@@ -122,7 +128,7 @@ export function drawPlan(random: RandomStream, size: Size = {}): Plan {
         backendsOf(fault, isPair).length > 0 &&
         (victim !== 'all' || canHitAll(fault)) &&
         (victim === undefined || !hasNoVictim(fault)) &&
-        (size.deploy !== true || isLoad(fault)),
+        (size.deploy !== true || canHaveDeploy(fault)),
     );
   // The rarer scenarios come from a stream of their own, so that adding one leaves the other seeds as they are.
   const rare = random.fork('scenario');
@@ -143,16 +149,32 @@ export function drawPlan(random: RandomStream, size: Size = {}): Plan {
     hasGossip,
     // An aborted lock shows that a lease has ended.
     hasLocks: random.chance(0.6) || fault === 'saturating-handlers',
-    hasDeploy: size.deploy ?? (rare.chance(1 / 3) && isLoad(fault)),
+    hasDeploy: size.deploy ?? (rare.chance(1 / 3) && canHaveDeploy(fault)),
+    totalMaxBytes: fault === 'full-store' ? rare.pick([700_000, 1_000_000]) : undefined,
+    entitiesMaxBytes: fault === 'fan-out' ? rare.pick([300_000, 1_000_000]) : undefined,
     fault,
-    // A load may need a second run, and shows its effect within a few leases.
-    faultMs: size.faultsMs ?? (isLoad(fault) || isBusy(fault) || hasNoVictim(fault) ? 60_000 : 300_000),
+    faultMs: size.faultsMs ?? defaultMsOf(fault),
     part: partByFault[fault],
     victim: victim ?? (hitsAll ? 'all' : undefined),
   };
 }
 
-/** Narrows the possible faults down to the loads, the read-only database, busy nodes, a join, stops, or all others. */
+function defaultMsOf(fault: FaultName): number {
+  // Work that a full store rejects needs time to back off.
+  if (fault === 'full-store') return 120_000;
+  // A load may need a second run, and shows its effect within a few leases.
+  return isLoad(fault) || isBusy(fault) || hasNoVictim(fault) ? 60_000 : 300_000;
+}
+
+/** The faults without a victim, each with the lowest number that draws it. */
+const drawnFrom = [
+  ['slow-join', 0.94],
+  ['leaderless-stops', 0.9],
+  ['full-store', 0.82],
+  ['fan-out', 0.74],
+] as const;
+
+/** Narrows the possible faults down to the loads, the read-only database, busy nodes, one without a victim, or all others. */
 function drawFamily(random: RandomStream, possible: readonly FaultName[]): readonly FaultName[] {
   const loads = possible.filter(isLoad);
   const readOnly = possible.filter((fault) => fault === 'read-only-database');
@@ -162,8 +184,8 @@ function drawFamily(random: RandomStream, possible: readonly FaultName[]): reado
   );
   const drawn = random.next();
   const family = drawn < 0.16 ? loads : drawn < 0.21 ? readOnly : drawn < 0.33 ? busy : others;
-  if (drawn > 0.94 && possible.includes('slow-join')) return ['slow-join'];
-  if (drawn > 0.9 && drawn <= 0.94 && possible.includes('leaderless-stops')) return ['leaderless-stops'];
+  const [single] = drawnFrom.find(([, from]) => drawn > from) ?? [];
+  if (single !== undefined && possible.includes(single)) return [single];
   return [family, others].find(({ length }) => length > 0) ?? possible;
 }
 

@@ -7,8 +7,9 @@ import { compareWithControls } from './comparison.ts';
 import { simulateCopies } from './copies/simulate.ts';
 import { Deployment, type Node } from './deployment.ts';
 import { drawFault, type Fault } from './faults.ts';
+import type { Problem } from './injection.ts';
 import { drawPlan, isLoad, type Plan } from './plan.ts';
-import { judge, type Problem, recoveryMs, type Sample, showTime } from './verdict.ts';
+import { judge, recoveryMs, type Sample, showTime } from './verdict.ts';
 import { type Call, Workload } from './workload.ts';
 
 /** The duration of the load before the fault, and again after the recovery. */
@@ -89,7 +90,7 @@ class LastingRun {
 
   /** The length of the fault. A deploy can prolong a load. */
   get faultMs(): number {
-    return (this.plan.hasDeploy || ['processor', 'leader'].includes(this.plan.part)) &&
+    return (this.plan.hasDeploy || ['processor', 'leader', 'limit'].includes(this.plan.part)) &&
       this.#endMs !== undefined
       ? this.#endMs - this.#startMs
       : this.plan.faultMs;
@@ -127,6 +128,7 @@ class LastingRun {
     const [startMs, faultMs, samples] = [this.#startMs, this.faultMs, this.#samples];
     problems.push(...judge({ startMs, faultMs, fault, plan, samples, calls, lockAborts }));
     try {
+      problems.push(...((await fault.check?.()) ?? []));
       await workload.checkEffects(simulation.random('reader').pick(deployment.nodes));
     } finally {
       problems.push(...violations.slice(0, 10).map((text) => ({ check: 'safety', text })));

@@ -1,6 +1,7 @@
 // Judges the availability in one run of `pnpm sim lasting`, from its calls and its samples of the nodes' health.
 import type { Health } from '@actor/cluster';
 import type { Fault } from './faults.ts';
+import type { Problem } from './injection.ts';
 import { type FaultName, isLoad, type Plan } from './plan.ts';
 import type { Call, Workload } from './workload.ts';
 
@@ -26,13 +27,6 @@ const totalFaults: readonly FaultName[] = [
 export interface Sample {
   readonly atMs: number;
   readonly nodes: readonly (Health & { readonly name: string })[];
-}
-
-export interface Problem {
-  readonly check: string;
-  readonly text: string;
-  /** The time at which the nodes' health explains the problem. */
-  readonly atMs?: number;
 }
 
 interface History extends Pick<Workload, 'calls' | 'lockAborts'> {
@@ -69,13 +63,16 @@ export function judge(history: History): readonly Problem[] {
   // An isolated leader may give up, and its calls may fail. The stops check their own outcome.
   if (plan.part === 'leader') return problems;
   if (plan.fault === 'slow-join') requireSuccess('calls during a join', between(calls, 0, recoveredMs));
+  if (plan.fault === 'fan-out') requireSuccess('calls beside a fan-out', between(calls, 0, recoveredMs));
+  if (plan.fault === 'full-store')
+    requireSuccess('calls once there is space', between(calls, faultMs, recoveredMs));
   // A paused deploy is judged from the return of its crashed node.
   const fromMs = plan.fault === 'paused-deploy' ? faultMs - plan.faultMs : 0;
   if (plan.fault === 'saturating-handlers')
     report('a busy node keeps its lease', lockAborts, 'locks were aborted');
   else if (plan.part === 'processor')
     requireSuccess('calls during a deploy', between(calls, fromMs, recoveredMs));
-  if (plan.victim === 'all' || plan.part === 'copy' || plan.part === 'processor' || isLoad(plan.fault)) {
+  if (plan.victim === 'all' || ['copy', 'processor', 'limit'].includes(plan.part) || isLoad(plan.fault)) {
     requireReady('nobody gives up', between(samples, fromMs, recoveredMs));
     return problems;
   }

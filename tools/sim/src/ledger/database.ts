@@ -1,6 +1,12 @@
 // A database that all nodes share and that outlives them. Each call takes a few milliseconds in each direction, so a crash can lose the
 // request or only the response.
-import { ActorError, memoryStateStore, type Runtime, type StateStore } from '@actor/core';
+import {
+  ActorError,
+  type MemoryStateStore,
+  memoryStateStore,
+  type Runtime,
+  type StateStore,
+} from '@actor/core';
 import { pause } from '@actor/core/plugin';
 
 /** The nodes of release 4187d223 ask a store whether it is upgraded. */
@@ -12,7 +18,7 @@ const upgradedIndex = {
 
 export class Database {
   isDown = false;
-  readonly #store = memoryStateStore()();
+  readonly #store: MemoryStateStore;
   readonly #name: string;
   readonly #afterWrite: (node: string) => 'lost' | undefined;
 
@@ -20,7 +26,8 @@ export class Database {
    * @param afterWrite - Called when a node's write has been stored. Returning `'lost'` makes that write
    * report an unknown outcome.
    */
-  constructor(name: string, afterWrite: (node: string) => 'lost' | undefined) {
+  constructor(name: string, afterWrite: (node: string) => 'lost' | undefined, totalMaxBytes?: number) {
+    this.#store = memoryStateStore({ totalMaxBytes })();
     this.#name = name;
     this.#afterWrite = afterWrite;
   }
