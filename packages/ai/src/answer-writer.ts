@@ -206,6 +206,8 @@ export class AnswerWriter {
     let bytes = this.#bytes;
     let writing = Promise.resolve();
     const write = async (): Promise<void> => {
+      // The parts that have arrived together share a write.
+      await this.#drainStreams();
       await this.#append(step, { offset, position, draft, chunks: pending.splice(0) });
       await pause(this.#runtime, writeIntervalMs, step.signal, ended.signal);
     };

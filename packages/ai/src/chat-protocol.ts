@@ -11,6 +11,7 @@ import {
   type TellSpec,
   type Undelivered,
   view,
+  type ViewSpec,
 } from '@actor/core';
 import type { ResultOf } from '@actor/workflow';
 import type { UIMessageChunk } from 'ai';
@@ -23,6 +24,7 @@ import type { SliceMessages, TurnMessages } from './turn.ts';
 export type AllMessages = ChatMessages &
   PrefixMessages &
   SliceMessages & {
+    revision: ViewSpec<void, number, object, false>;
     ended: TellSpec<RunEnded<ResultOf<TurnMessages>>>;
     notStarted: TellSpec<Undelivered<unknown>>;
     checkRun: TellSpec<{ answer: number; wasMissing: boolean }>;
@@ -101,6 +103,7 @@ export const chatProtocol = (name: string): Protocol<AllMessages> =>
     append: ask(z.array(anyMessage) as StandardSchema<StoredMessage[]>),
     trim: ask(trimming as StandardSchema<{ keepFrom: string; summary?: StoredMessage | undefined }>),
     prefix: ask<number, string>(),
+    revision: view<void, number>(),
     slice: view<number, Uint8Array>(),
     ended: tell<RunEnded<ResultOf<TurnMessages>>>(),
     notStarted: tell<Undelivered<unknown>>(),

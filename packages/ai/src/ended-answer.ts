@@ -1,6 +1,6 @@
 // Builds the message of an answer whose run has ended, from the answer's feed.
 
-import { reliable } from '@actor/core';
+import { live, reliable } from '@actor/core';
 import { messageOf } from '@actor/core/plugin';
 import type { Feeds } from '@actor/patterns';
 import type { ResultOf } from '@actor/workflow';
@@ -23,23 +23,33 @@ export interface Written {
 const closedFeedKeepMs = 86_400_000;
 const notExecuted = { state: 'output-error', errorText: 'The tool was not executed.' };
 
-/** Closes the feed and reads it. Its expiry stays long, because the write that stores the answer can still fail. */
+/**
+ * Reads the feed of an answer whose run has ended.
+ * @param doneAnswer - The answer's revision if its run has succeeded, and so has no write in flight.
+ */
 export async function readWritten(
   feeds: Feeds<string>,
   id: string,
   ctx: { readonly signal: AbortSignal; now(): number },
+  doneAnswer: number = -Infinity,
 ): Promise<Written> {
   const { signal } = ctx;
   const written: Written = { chunks: [], lateResults: [], isPageCall: new Map() };
-  // Closing is safe to repeat. Each attempt has its own key, because the feed may have expired and started again since the last.
-  // It renews the expiry, which is overdue after an outage. The read would otherwise wait for a feed that has just expired.
-  const options = { key: `close ${ctx.now()}`, signal, timeoutMs: 5_000 };
-  await reliable(feeds.get(id)).tell.end({ keepMs: closedFeedKeepMs }, options);
+  // The items of a recent answer can't expire meanwhile, so the read is sure to reach the last one.
+  const isComplete = ctx.now() < doneAnswer + closedFeedKeepMs / 2;
+  const last = isComplete ? (await live(feeds.get(id)).head().get({ signal })).position : undefined;
+  if (last === undefined) {
+    // Closing is safe to repeat. Each attempt has its own key, because the feed may have expired and started again since the last.
+    // It renews the expiry, which is overdue after an outage. That stays long, because the write that stores the answer can fail.
+    const options = { key: `close ${ctx.now()}`, signal, timeoutMs: 5_000 };
+    await reliable(feeds.get(id)).tell.end({ keepMs: closedFeedKeepMs }, options);
+  }
   const [parts, shown] = [new AttemptParts({ showsRepeats: true }), [] as UIMessageChunk[]];
-  for await (const { chunks, item } of readAnswer(feeds.read(id, { signal }), parts)) {
+  for await (const { position, chunks, item } of readAnswer(feeds.read(id, { signal }), parts)) {
     for (const chunk of chunks) if (!isPreliminary(chunk)) shown.push(chunk);
     if ('toolCallId' in item) written.lateResults.push(item);
     else for (const call of item.calls ?? []) written.isPageCall.set(call.toolCallId, call.isPageTool);
+    if (position === last) break;
   }
   for (const chunk of parts.withoutFailed(shown)) pushMerged(written.chunks, chunk);
   return written;

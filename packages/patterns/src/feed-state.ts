@@ -16,7 +16,7 @@ export type State = {
 };
 type StoredState = Omit<State, 'newest'> & Partial<Pick<State, 'newest'>>;
 
-type Item = StoredValue & {
+export type Item = StoredValue & {
   atMs: number;
   token: string;
   /** The token of the item before, which may be deleted while a reader still has its position. */

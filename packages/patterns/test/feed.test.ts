@@ -1,7 +1,7 @@
 import { defineApp } from '@actor/cluster';
-import { ask, durable, live, protocol, tell } from '@actor/core';
+import { ask, durable, live, memoryStateStore, protocol, tell } from '@actor/core';
 import { testCluster } from '@actor/testkit';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { feed, type FeedItem, type FeedOptions } from '../src/index.ts';
 import { exportEntity } from './restore.ts';
 
@@ -111,5 +111,30 @@ test('an entity closes a feed after the values that it has published', () => {
   return testCluster({ host, standalone: true }, async ({ app }) => {
     await app.writers.get('w').ask.write();
     expect(await collect(app.feeds.read('f'))).toEqual([1, 2]);
+  });
+});
+
+test('a reader that keeps up with short strings reads none from the store, and skips none of the others', () => {
+  const store = memoryStateStore()();
+  const range = vi.spyOn(store.items!, 'range');
+  const hosting = { store: () => store, stateLoss: 'accepted' } as const;
+  const host = defineApp((cluster) => feed<string>('words').host(cluster, hosting));
+  return testCluster({ host, standalone: true }, async ({ app, sleep }) => {
+    const read: string[] = [];
+    const reading = (async () => {
+      for await (const { value } of app.read('f')) read.push(value);
+    })();
+    const values = ['a', 'b', 'x'.repeat(20_000), 'c'];
+    const readCounts: number[] = [];
+    await sleep(100);
+    for (const value of values) {
+      range.mockClear();
+      await app.get('f').ask.append(value);
+      await sleep(100);
+      readCounts.push(range.mock.calls.length);
+    }
+    await app.get('f').ask.close();
+    await reading;
+    expect([read, readCounts]).toEqual([values, [0, 0, 1, 0]]);
   });
 });
