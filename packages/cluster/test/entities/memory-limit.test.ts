@@ -12,9 +12,11 @@ import {
   systemRuntime,
   tell,
 } from '@actor/core';
+import { Simulation } from '@actor/core/testkit';
 import { expect, test } from 'vitest';
 import { completeConfig } from '../../src/config/config.ts';
 import { MemoryLimit } from '../../src/entity-engine/entities/memory-limit.ts';
+import { StartQueue } from '../../src/entity-engine/entities/start-queue.ts';
 import { Box, type Context, open, type Setup } from '../durable/harness.ts';
 import { World } from '../world.ts';
 
@@ -274,6 +276,26 @@ test('a call that a running handler awaits passes the waiting entities, also if 
     ['timed-out', 0],
   ] as const)
     expect(await settle(askers.get('a').ask.read(id, { timeoutMs: 200 }))).toBe(n);
+});
+
+test('the entity types take turns, so that a fan-out to one of them delays no other', async () => {
+  const runtime = new Simulation().runtime('a');
+  const started: string[] = [];
+  let room: 'none' | 'enough' = 'none';
+  const queue = new StartQueue({
+    runtime,
+    room: () => room,
+    add: (id: string) => void started.push(id),
+    stepBytes: Infinity,
+  });
+  const [carts, users] = [{}, {}];
+  const waits = ['cart1', 'cart2', 'cart3', 'cart4', 'user1', 'user2'].map((id) =>
+    queue.wait(id, id.startsWith('cart') ? carts : users, 1),
+  );
+  room = 'enough';
+  queue.advance();
+  await Promise.all(waits);
+  expect(started).toEqual(['cart1', 'user1', 'cart2', 'user2', 'cart3', 'cart4']);
 });
 
 test('outbox messages to more entities than may wait stay in the store, and each is handled once', async () => {

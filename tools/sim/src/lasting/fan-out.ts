@@ -5,8 +5,12 @@ import { FolderModel, inTime, namesOf } from './folder-model.ts';
 import { type Change, memoryOf } from './folders.ts';
 import type { Injection, Target } from './injection.ts';
 
-/** The memory that the folders of one node would need together. */
-const demandBytes = 6_000_000;
+/** The folders of one node: many small ones, or as many large ones as load at a time. */
+const shapes = [
+  { count: 500, textBytes: 2_000 },
+  { count: 100, textBytes: 20_000 },
+  { count: 100, textBytes: 90_000 },
+];
 /** What may start above the limit in a second: a megabyte of small entities, or four large ones. */
 const overdraftOf = (entityBytes: number): number => Math.max(1_000_000, 4 * entityBytes);
 /** How long a folder stays loaded above the limit: for its handler, and until the next sweep. */
@@ -18,8 +22,8 @@ const deliveredWithinMs = 180_000;
 export function drawFanOut({ deployment, plan, random }: Target): Injection {
   const model = new FolderModel(deployment, random.fork('calls'));
   const way = random.pick(['outbox', 'outbox', 'reminders', 'calls'] as const);
-  const [textBytes, waitMs] = [random.pick([2_000, 20_000, 90_000]), random.pick([0, 50, 500])];
-  const names = namesOf('f', Math.ceil((plan.nodes * demandBytes) / memoryOf(textBytes)));
+  const [{ count, textBytes }, waitMs] = [random.pick(shapes), random.pick([0, 50, 500])];
+  const names = namesOf('f', plan.nodes * count);
   const { effects, simulation } = deployment;
   const { entitiesMaxBytes = Infinity } = plan;
 

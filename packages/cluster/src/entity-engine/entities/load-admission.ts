@@ -68,7 +68,7 @@ export class LoadAdmission {
   async admit(entity: LoadingEntity, storedBytes: number): Promise<void> {
     if (!this.#loading.has(entity)) return;
     if (entity.isAwaitedByHandler) this.#limit.add(entity, estimateEntityBytes(storedBytes));
-    else await this.#limit.starts.wait(entity, estimateEntityBytes(storedBytes));
+    else await this.#limit.starts.wait(entity, this, estimateEntityBytes(storedBytes));
   }
 
   /** Lets an entity pass, because a running handler has sent it a request. */

@@ -1,4 +1,5 @@
-// Holds the entities of a node whose states are loaded, until the memory limit has room for them to start.
+// Holds the entities of a node whose states are loaded, until the memory limit has room for them to start. The entity
+// types take turns, so that a fan-out to one type doesn't keep the others waiting.
 //
 // Some entities at a time may start without room, because those that hold the memory may be waiting for them in ways
 // that no request shows.
@@ -23,9 +24,17 @@ const overdraftsMax = 4;
 const smallOverdraftsMaxBytes = 1_000_000;
 const overdraftMs = 1_000;
 
+interface Waiting {
+  readonly type: object;
+  readonly bytes: number;
+  readonly start: () => void;
+}
+
 export class StartQueue<E> {
   readonly #options: StartQueueOptions<E>;
-  readonly #waiting = new Map<E, { readonly bytes: number; readonly start: () => void }>();
+  readonly #waiting = new Map<E, Waiting>();
+  /** The waiting entities by type. The type whose turn it is comes first. */
+  readonly #turns = new Map<object, Map<E, Waiting>>();
   readonly #overdrafts = new Map<E, { readonly bytes: number; readonly timer: Timer }>();
   #overdraftBytes = 0;
   #bytesInStep = 0;
@@ -38,36 +47,38 @@ export class StartQueue<E> {
     return this.#waiting.size === 0;
   }
 
-  /** Resolves when the entity has been counted, or removed. */
-  wait(entity: E, bytes: number): Promise<void> {
+  /** Resolves when the entity has been counted, or removed. @param type - stands for the entity's type */
+  wait(entity: E, type: object, bytes: number): Promise<void> {
     return new Promise((start) => {
-      this.#waiting.set(entity, { bytes, start });
+      const waiting = { type, bytes, start };
+      this.#waiting.set(entity, waiting);
+      this.#turns.set(type, (this.#turns.get(type) ?? new Map<E, Waiting>()).set(entity, waiting));
       this.advance();
     });
   }
 
   /** Starts an entity at once if it is waiting. */
   expedite(entity: E): void {
-    const waiting = this.#waiting.get(entity);
+    const waiting = this.#take(entity);
     if (waiting === undefined) return;
-    this.#waiting.delete(entity);
     this.#options.add(entity, waiting.bytes);
     waiting.start();
   }
 
   /** Call it when any entity has left the node's memory. */
   remove(entity: E): void {
-    this.#waiting.get(entity)?.start();
-    this.#waiting.delete(entity);
+    this.#take(entity)?.start();
     this.#endOverdraft(entity);
   }
 
   /** Starts the entities for which there is room. */
   advance(): void {
     const { runtime, room, stepBytes } = this.#options;
-    for (const [entity, { bytes }] of this.#waiting) {
+    // The loop also visits a type that has just gone to the back.
+    for (const [first] of this.#turns.values()) {
       const left = room();
-      if (left === 'none' || this.#bytesInStep > stepBytes) return;
+      if (first === undefined || left === 'none' || this.#bytesInStep > stepBytes) return;
+      const [entity, { bytes }] = first;
       if (left === 'overdraft' && !this.#overdrafts.has(entity)) {
         const isSmall = this.#overdraftBytes + bytes <= smallOverdraftsMaxBytes;
         if (this.#overdrafts.size >= overdraftsMax && !isSmall) return;
@@ -83,6 +94,17 @@ export class StartQueue<E> {
 
   stop(): void {
     for (const { timer } of this.#overdrafts.values()) timer.cancel();
+  }
+
+  /** Ends an entity's wait, and its type's turn. */
+  #take(entity: E): Waiting | undefined {
+    const waiting = this.#waiting.get(entity);
+    if (waiting === undefined) return undefined;
+    const others = this.#turns.get(waiting.type);
+    this.#waiting.delete(entity);
+    this.#turns.delete(waiting.type);
+    if (others?.delete(entity) === true && others.size > 0) this.#turns.set(waiting.type, others);
+    return waiting;
   }
 
   #endOverdraft(entity: E): void {
