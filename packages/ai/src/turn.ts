@@ -3,15 +3,7 @@
 import { Buffer } from 'node:buffer';
 import type { AskSpec, Logger, Protocol, ViewSpec } from '@actor/core';
 import { messageOf } from '@actor/core/plugin';
-import {
-  FinalError,
-  guardEffects,
-  type InputOf,
-  isInOrder,
-  type ResultOf,
-  type Run,
-  type RunStepContext,
-} from '@actor/workflow';
+import { FinalError, type InputOf, isInOrder, type ResultOf, type Run } from '@actor/workflow';
 import {
   type LanguageModel,
   type TextStreamPart,
@@ -19,7 +11,8 @@ import {
   toUIMessageStream,
   type UIMessageChunk,
 } from 'ai';
-import { answerMaxBytes, type AnswerWriter, sizeOf } from './answer-writer.ts';
+import { guardSteps } from './answer-steps.ts';
+import type { AnswerWriter } from './answer-writer.ts';
 import { type AttachmentOptions, withAttachments } from './attachments.ts';
 import { DeferredOutputs } from './deferred-outputs.ts';
 import { type ModelStepOptions, observedModel } from './durable-model.ts';
@@ -94,41 +87,7 @@ export async function runTurn(
 ): Promise<ResultOf<TurnMessages>> {
   const outputs = new DeferredOutputs(await readMessages(run, Chat, { chatId, bytes, prefix }), deferred);
 
-  // A tool that hasn't passed through `turn.tools`, such as a sub-agent, has its effects through `turn.run`, and a stopped
-  // answer must not lack its call.
-  const ownBodies = new WeakSet<object>();
-  guardEffects(run, {
-    isNeeded: () => writer.hasUnwrittenCall,
-    wrap(body) {
-      const confirmStored = writer.mark();
-      return async (context) => {
-        confirmStored();
-        if (ownBodies.has(body)) return body(context);
-        await writer.flushCalls(context);
-        return writer.asAttempt(context, () => body(context));
-      };
-    },
-  });
-  // A user is waiting, so a step fails in the cases that would make another run stuck.
-  const ownStep: Run['step'] = (name, work, options) => {
-    async function attempt(context: RunStepContext) {
-      const result = await work(context);
-      const bytes = sizeOf(result);
-      if (bytes <= answerMaxBytes) return result;
-      throw new FinalError(
-        `"${name}" has run, but its result is larger than ${answerMaxBytes} bytes: it has ${bytes}.`,
-      );
-    }
-    ownBodies.add(attempt);
-    const confirmStored = writer.mark();
-    return run
-      .step(name, attempt as typeof work, { ...options, retry: { exhausted: 'throw', ...options?.retry } })
-      .finally(confirmStored);
-  };
-  const step: Run['step'] = (name, work, options) =>
-    ownStep(name, ((context) => writer.flush(context).then(() => work(context))) as typeof work, options);
-  const toolStep: Run['step'] = (name, work, options) =>
-    ownStep(name, ((context) => writer.runTool(context, () => work(context))) as typeof work, options);
+  const { step, toolStep } = guardSteps(run, writer);
   const modelStep: Run['step'] = (name, work, options) => {
     outputs.requireVerified();
     return step(name, work, options);

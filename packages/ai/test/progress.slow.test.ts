@@ -89,7 +89,15 @@ test('after a crash, the progress of neither a repeated nor a finished tool appe
       text(2, 1),
     ]);
     for (const answer of [tab.lastMessage, (await world.stored()).messages[1]])
-      expect(dataOf(answer).toSorted()).toEqual(['0.0', '0.1', '0.2', '1.0', '1.1', '1.2', 'first']);
+      expect(dataOf(answer).map(String).toSorted()).toEqual([
+        '0.0',
+        '0.1',
+        '0.2',
+        '1.0',
+        '1.1',
+        '1.2',
+        'first',
+      ]);
   }));
 
 /** Returns the stored parts of tools that write `same` and their attempt. The first tool fails with these errors. */

@@ -116,7 +116,7 @@ test('an entity closes a feed after the values that it has published', () => {
 
 test('a reader that keeps up with short strings reads none from the store, and skips none of the others', () => {
   const store = memoryStateStore()();
-  const range = vi.spyOn(store.items!, 'range');
+  const range = vi.spyOn(store.items, 'range');
   const hosting = { store: () => store, stateLoss: 'accepted' } as const;
   const host = defineApp((cluster) => feed<string>('words').host(cluster, hosting));
   return testCluster({ host, standalone: true }, async ({ app, sleep }) => {

@@ -13,7 +13,7 @@ import { isTransient, retryAsk } from './handle/retry-ask.ts';
 import { poolPrefix } from './history/step-options.ts';
 import { surveyPool } from './limits/pool-slots.ts';
 import { endOfTenant, tenantKeyOf, tenantOfTurn } from './limits/turn.ts';
-import { requireRun } from './replay/run-api.ts';
+import { requireRun } from './replay/library-access.ts';
 import { WorkflowNode } from './worker/workflow-node.ts';
 
 /**

@@ -2,6 +2,7 @@
 // can be replayed with or without it.
 
 import type { RunStepContext } from '../contract/run.ts';
+import type { StepRequest, StepWork } from './replay.ts';
 
 /**
  * Runs before the body of each step, the start of each child and the sending of each call.
@@ -15,4 +16,18 @@ export interface EffectGuard {
   wrap(body: (context: RunStepContext) => unknown): (context: RunStepContext) => unknown;
   /** Returns false if a call can be sent without the guard, which saves a write. */
   isNeeded(): boolean;
+}
+
+export function guardCall(
+  guard: EffectGuard,
+  settings: Omit<StepWork, 'key' | 'body'>,
+): StepRequest['guard'] {
+  const guarded = guard.wrap(() => {});
+  let hasRun = false;
+  const body = async (context: RunStepContext): Promise<void> => {
+    await guarded(context);
+    hasRun = true;
+  };
+  const work = { ...settings, key: '', body, isInternal: true, isGuard: true };
+  return () => (hasRun || !guard.isNeeded() ? undefined : work);
 }

@@ -6,7 +6,7 @@
 import { type DurableContext, type Messages, protocol, tell } from '@actor/core';
 import type { Run } from '../contract/run.ts';
 import { childOutcomeMessageName } from '../history/history.ts';
-import { requireRun } from './run-api.ts';
+import { requireRun } from './library-access.ts';
 
 /**
  * Waits for a signal without a write, and resolves with false if none has arrived within `timeoutMs`.
