@@ -47,8 +47,8 @@ const remind = (id: string, afterMs: number) => (test: { app: ReturnType<ReturnT
   test.app.remind(id, 'next', { afterMs }, message('go') as never);
 
 test('a union or a removed key that the exporting code had too is no problem, even through a migration', async () => {
-  const initial = () => ({ status: { idleSince: 0 }, tags: { inbox: 1 }, size: 0 });
-  const leave = (state: object) => Object.assign(state, { status: { job: 'a' }, tags: {}, size: 'large' });
+  const initial = () => ({ status: { idleSince: 0 }, tags: { inbox: 1 }, size: 0, coupon: '' });
+  const leave = (state: object) => Object.assign(state, { status: { job: 'a' }, tags: {}, size: 'large', coupon: undefined });
   const file = await exportAfter(changing(initial, leave), async (test) => {
     await remind('changed', 0)(test);
     await remind('later', dayMs)(test);
@@ -63,6 +63,7 @@ test('a union or a removed key that the exporting code had too is no problem, ev
 
 test.each([
   ['lost-value cents', { cents: NaN }],
+  ['lost-value cents', { cents: undefined }],
   ['changed-type cents', { cents: '5' }],
   ['lost-value lines[].at', { lines: [{ at: new Date(NaN) }] }],
 ])('the last check finds a %s in an entity that the run has created', async (cause, change) => {

@@ -163,7 +163,9 @@ export class EntityChecks {
     });
     this.#changesOf(type).migrations.add(pairs);
     const differences = compareWithInitial(state, initial);
-    for (const { path } of differences) this.#variableFields.add(`${type}.${path}`);
+    const unset = findLostValues({ path: '', before: [], after: [state], initial: [initial] });
+    for (const { path } of [...differences, ...unset.filter(({ found }) => found === 'undefined')])
+      this.#variableFields.add(`${type}.${path}`);
     // If the exporting code had the same initial value and the same difference, the field is optional or a union.
     const exported = compareWithInitial(migrated[0]?.path === '' ? migrated[0].before : state, initial);
     const isNew = ({ path, found }: FieldIssue): boolean =>
@@ -181,10 +183,10 @@ export class EntityChecks {
 
   /** Handlers often store a nested union or an `undefined` on purpose, so only the certain issues count. */
   #checkWrittenData(entity: ExportedEntity, { state, initial }: Data, pairs: readonly ValuePair[]): void {
-    const differences = compareWithInitial(state, initial).filter(
-      ({ path }) => !this.#variableFields.has(`${entity.type}.${path}`),
-    );
-    const issues = [...differences, ...pairs.flatMap(findLostValues)].filter(({ isCertain }) => isCertain);
+    const isExpected = ({ path, kind, found }: FieldIssue): boolean =>
+      (kind !== 'lost-value' || found === 'undefined') && this.#variableFields.has(`${entity.type}.${path}`);
+    const all = [...compareWithInitial(state, initial), ...pairs.flatMap(findLostValues)];
+    const issues = all.filter((issue) => issue.isCertain && !isExpected(issue));
     this.#addIssues(entity, 'The run', issues);
   }
 
