@@ -10,6 +10,7 @@ test('cluster runs three Raft nodes without any setting, which survive a kill an
   const { cwd, spawn, run, get } = await createProject();
   const cluster = spawn(cliFile, {}, 'cluster', counterFile);
   await cluster.says('All three nodes are ready.');
+  await cluster.says('Consoles (');
   expect([await get('/add', 0), await get('/add', 1), await get('/add', 2)]).toEqual([
     '200 1',
     '200 2',

@@ -67,7 +67,11 @@ export async function runLocalCluster(args: string[], nodeProgram: URL): Promise
 
   while (nodes.every((node) => node.exitCode === null && node.signalCode === null)) {
     const answers = await Promise.all(names.map((_, index) => isReady(adminPort + index)));
-    if (answers.every(Boolean)) return console.log('All three nodes are ready.');
+    if (answers.every(Boolean)) {
+      const urls = names.map((_, index) => `http://127.0.0.1:${adminPort + index}`).join(', ');
+      const signIn = isSet('ADMIN_TOKEN') ? 'sign in with ADMIN_TOKEN' : 'set ADMIN_TOKEN to see data';
+      return console.log(`All three nodes are ready.\nConsoles (${signIn}): ${urls}`);
+    }
     await setTimeout(pollIntervalMs);
   }
   // A node has failed to start, and a new cluster would wait for it forever.
@@ -84,6 +88,7 @@ function startNode(
   for (const input of [child.stdout, child.stderr]) createInterface({ input }).on('line', print);
   child.on('close', (code, signal) => {
     print(`exited with ${signal ?? `code ${code}`}`);
+    if (signal !== null && !child.killed) print('To start this node again, stop the command and repeat it.');
     if (code) process.exitCode = 1;
   });
   return child;
