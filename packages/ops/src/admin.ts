@@ -89,6 +89,7 @@ interface EndpointContext {
   readonly node: AdminNode;
   readonly runtime: Runtime;
   readonly snapshots: SnapshotCache;
+  readonly counts: WorkflowCounts;
   readonly access: AccessControl;
   readonly auditLog: AuditLog;
   readonly seenRequestIds: Set<string>;
@@ -211,7 +212,15 @@ export class Admin implements NodePart<AdminNode> {
       { logger, runtime },
       auditLog,
     );
-    const endpoint = { node, runtime, snapshots, auditLog, access, seenRequestIds: new Set<string>() };
+    const endpoint = {
+      node,
+      runtime,
+      snapshots,
+      counts,
+      auditLog,
+      access,
+      seenRequestIds: new Set<string>(),
+    };
     const server = createServer((request, response) => void this.#serve(endpoint, request, response));
     limitConnections(server, connectionsMax);
     const lastPort = Math.min(this.#port + (this.#devModeSettings === undefined ? 0 : devPortsMax), 65_535);
@@ -294,6 +303,7 @@ export class Admin implements NodePart<AdminNode> {
     const decision = await access.check(request, route === notFound ? 'unknown' : name, route.permission);
     if ('refusal' in decision) return decision.refusal;
     if (name === 'GET /') return this.#serveConsole();
+    if (route.permission === 'call') endpoint.counts.expire();
     const audit = auditLog.forRequest(decision.subject);
     const context = {
       ...endpoint,

@@ -13,7 +13,6 @@ import { readJsonBody } from './json-body.ts';
 
 export type ConsoleNode = Partial<Pick<ClusterManager, 'askConsole'>>;
 type RequestName = keyof ConsoleQuestions;
-type CallOutcome = ConsoleQuestions['call']['answer'];
 
 export const consolePermissions: Readonly<Record<RequestName, AdminRight>> = {
   // Describing an entity type needs only `see`, because its message names and schemas are application code,
@@ -22,6 +21,7 @@ export const consolePermissions: Readonly<Record<RequestName, AdminRight>> = {
   find: 'read',
   count: 'read',
   entity: 'read',
+  undoingRuns: 'read',
   history: 'read',
   reminders: 'read',
   errors: 'read',
@@ -100,8 +100,8 @@ async function askNode(
   if (node.askConsole === undefined) return textResponse(501, 'This node does not support the console.\n');
   try {
     const response = await node.askConsole(name, { ...question, operator: subject } as never);
-    if (name === 'call' || name === 'reliableCall')
-      audit.add({ code: failureCodeOf(response as CallOutcome) });
+    // A call that has failed has status 200 too.
+    if (name === 'call' || name === 'reliableCall') audit.add({ code: (response as { code?: string }).code });
     return jsonResponse(200, name === 'kind' ? { ...(response as object), may, isDevelopment } : response);
   } catch (error) {
     if (!isActorError(error)) throw error;
@@ -110,12 +110,6 @@ async function askNode(
     const message = `${error.message}${isOutcomeUnknown ? ' The request may still have been applied. Check the entity before you send it again.' : ''}`;
     return textResponse(clientErrorCodePattern.test(error.code) ? 400 : 503, `${message}\n`);
   }
-}
-
-/** Returns why a call failed, or undefined if it succeeded. The response has status 200 in both cases. */
-function failureCodeOf(outcome: CallOutcome): string | undefined {
-  if (outcome.kind === 'failed') return outcome.code;
-  return outcome.kind === 'sent' && outcome.result !== 'accepted' ? outcome.result : undefined;
 }
 
 /**

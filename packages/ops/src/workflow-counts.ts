@@ -38,6 +38,12 @@ export class WorkflowCounts {
     return this.#latestCounts;
   }
 
+  /** Makes the next snapshot count again, because an operator may have changed runs. */
+  expire(): void {
+    if (Number.isFinite(this.#staleAtMs))
+      this.#staleAtMs = Math.min(this.#staleAtMs, this.#runtime.monotonicMs());
+  }
+
   async #countRuns(kinds: readonly string[]): Promise<void> {
     const node = this.#node;
     // Discard the counts if they have been stale for a long time, which happens when no snapshot was

@@ -161,7 +161,7 @@ describe('watch', () => {
     expect(texts(healthy)).toEqual([]);
     expect(texts(healthy, healthy)).toEqual([]);
     expect(texts(lostNode, healthy)).toEqual([
-      'node-2 was lost 16 seconds ago. If one more node fails, writes stop.',
+      expect.stringMatching(/^node-2 was lost 16 seconds ago\. If one more .* "NODE_NAME=node-2 /),
     ]);
     expect(texts(lostNode, lostNode)).toEqual([]);
     expect(texts(healthy, lostNode)).toEqual(['node-2 is back']);

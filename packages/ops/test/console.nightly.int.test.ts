@@ -76,18 +76,18 @@ describe.runIf(hasChromium)('the console', () => {
     const notes = Array.from({ length: 21 }, (_, at) => `<b>note ${at + 1}</b>`);
     const { url, accounts, script } = await startBankNode(notes);
     const page = await open(`${url}/#key=ann`);
-    page.on('dialog', (dialog) => void dialog.accept());
     await page.getByText('21 outbox messages in the store of account@a failed').first().waitFor();
-    await page.getByRole('link', { name: 'Outbox dead letters' }).click();
-    await card(page, 'Dead letters').getByText('<b>note 1</b>').waitFor();
+    await page.getByRole('link', { name: 'Dead letters' }).click();
+    await card(page, 'Items').getByText('<b>note 1</b>').waitFor();
     await expectReadable(page);
     await press(page, 'Next page');
-    await card(page, 'Dead letters').getByText('<b>note 21</b>').waitFor();
-    await press(page, 'Delete');
-    await page.getByText('No dead letters.').waitFor();
-    await press(page, 'Previous page');
+    await card(page, 'Items').getByText('<b>note 21</b>').waitFor();
+    await press(page, 'Discard');
+    await press(page, 'Confirm');
+    await page.getByText('20 dead letters.').waitFor();
     script.isOpen = true;
     await page.getByRole('button', { name: 'Retry', exact: true }).first().click();
+    await press(page, 'Confirm');
     await expect.poll(() => script.credited).toEqual([notes[0]]);
 
     script.failures = Infinity;
@@ -104,7 +104,7 @@ describe.runIf(hasChromium)('the console', () => {
     await expectReadable(page);
     await page.getByLabel('type the entity id').fill('ada');
     await press(page, 'Retry now');
-    await page.getByText('The message is being retried.').waitFor();
+    await page.getByText('Requested another attempt.').waitFor();
   });
 
   test('the Find view searches by index fields, pages through the results, and keeps the search in the URL', async () => {
@@ -125,10 +125,10 @@ describe.runIf(hasChromium)('the console', () => {
     await page.getByLabel(/^sku/).fill('12');
     await page.getByLabel('Order').selectOption('descending');
     await press(page, 'Find');
-    expect((await ids('55'))[0]).toBe('n59');
+    expect((await ids('56'))[0]).toBe('n60');
     await page.getByRole('link', { name: 'Next page' }).click();
     await page.reload();
-    expect(await ids('55')).toEqual(['n9', 'n8', 'n7', 'n6', 'n5']);
+    expect(await ids('56')).toEqual(['n10', 'n9', 'n8', 'n7', 'n6', 'n5']);
     expect(await page.getByLabel(/^qty/).inputValue()).toBe('5..60');
     await page.getByLabel('Index').selectOption('by');
     await page.getByLabel('by before').fill('2026-01-03T00:00');
@@ -177,7 +177,7 @@ describe.runIf(hasChromium)('the console', () => {
     const page = await open(`${url}/#key=${key}`);
     await page.evaluate(`location.hash = '${order7}'`);
     const changes: string[] = [];
-    page.on('request', (request) => void changes.push(...(/call$|forget$/.exec(request.url()) ?? [])));
+    page.on('request', (request) => void changes.push(...(/Call$|forget$/.exec(request.url()) ?? [])));
     const secondClick = (name: string) =>
       page.getByRole('button', { name, exact: true }).dispatchEvent('click', { detail: 2 });
 
@@ -190,7 +190,7 @@ describe.runIf(hasChromium)('the console', () => {
     await secondClick('Delete a');
     await press(page, 'Delete b');
     await page.getByRole('button', { name: 'Delete b' }).waitFor({ state: 'detached' });
-    expect(changes).toEqual(['call', 'forget']);
+    expect(changes).toEqual(['Call', 'forget']);
   });
 
   test('every view shows user-supplied HTML as plain text', async () => {
@@ -279,7 +279,7 @@ describe.runIf(hasChromium)('the console', () => {
     expect(await writes()).toBe(3);
 
     let sent = 0;
-    await page.route('**/console/call', (route) => ((sent += 1), route.abort()));
+    await page.route('**/console/reliableCall', (route) => ((sent += 1), route.abort()));
     await press(page, 'Send');
     await page.getByText('The request may still have been applied').waitFor();
     await page.clock.runFor(30_000);

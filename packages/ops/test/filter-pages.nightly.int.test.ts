@@ -2,7 +2,7 @@
 
 import { expect, onTestFinished, test } from 'vitest';
 import { hasChromium, launch } from './chromium.int.ts';
-import { startNodeWithDeadLetters, store } from './failed-messages.int.ts';
+import { startNodeWithDeadLetters } from './failed-messages.int.ts';
 import { startNodeWithStuckRuns } from './many-runs.int.ts';
 import { expectReadable } from './readable.int.ts';
 
@@ -45,17 +45,18 @@ test.runIf(hasChromium)(
   'the console filters dead letters, and retries the matches of all pages once after a confirmation',
   async () => {
     const { url, script, countLetters } = await startNodeWithDeadLetters(25);
-    const { page, click } = await open(url, `#/undelivered?kind=${store}`);
+    const { page, click } = await open(url, '#/failed');
+    await page.getByText('27 dead letters.').waitFor();
     await click('Retry all');
     await page.getByText('Retry 27 dead letters?').waitFor();
     await click('Back');
-    await page.getByLabel('Receiver type').fill('mail');
-    await page.getByLabel('Message name').fill('send');
+    await page.getByLabel('Entity type').fill('mail');
+    await page.getByLabel('Message or reminder').fill('send');
     await page.getByLabel('Error contains').fill('<b>smtp</b>');
     await click('Filter');
-    await page.getByText('25 matching dead letters.').waitFor();
+    await page.getByText('25 dead letters.').waitFor();
     await click('Retry all matching');
-    await page.getByText('Only letters for mail named "send" with "<b>smtp</b>" in the error.').waitFor();
+    await page.getByLabel('Type "retry"').fill('retry');
     await expectReadable(page);
     expect(script.handled).toEqual([]);
     script.refused = [0];

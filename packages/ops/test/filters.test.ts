@@ -1,6 +1,6 @@
 import type { ShownOutboxMessage } from '@actor/cluster';
 import { expect, test } from 'vitest';
-import { listAllDeadLetters, retryDeadLetters } from '../src/page/dead-letters.ts';
+import { listAllDeadLetters, retryDeadLetters } from '../src/cli/dead-letters.ts';
 import { parseTimeRange } from '../src/page/failure-filter.ts';
 
 const letter = (messageId: string, fields: Partial<ShownOutboxMessage> = {}): ShownOutboxMessage => ({

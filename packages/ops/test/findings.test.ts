@@ -39,7 +39,7 @@ describe('cluster findings', () => {
       {
         level: 'broken',
         text: 'node-2 was lost 14 seconds ago',
-        advice: 'If one more node fails, writes stop.',
+        advice: expect.stringMatching(/^If one more node fails, writes stop\. .*"NODE_NAME=node-2 DATA_DIR=/),
       },
     ]);
   });

@@ -176,7 +176,7 @@ describe.runIf(hasChromium)('the console during an incident', () => {
     await expectPage(page, 'find', 'serialOfModule9');
     await open({ view: 'reminders', kind });
     await expectPage(page, 'reminders', 'is due at');
-    await open({ view: 'undelivered', kind: 'charger@a' });
+    await open({ view: 'failed' });
     await expectPage(page, 'dead-letters', 'upstream connect error');
   });
 

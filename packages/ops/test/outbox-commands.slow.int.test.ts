@@ -55,7 +55,7 @@ test('outbox retry --all retries each matching dead letter once and in order, af
   expect((await command(line, 'ann', false)).code).toBe(1);
   expect(await command(`${line} --yes`, 'bob')).toMatchObject({
     code: 1,
-    out: expect.stringMatching(/"call" permission.*\n0 retried, 105 failed.\n$/s),
+    out: expect.stringMatching(/"call" permission.*\n0 retried, \d+ failed, \d+ not attempted.\n$/s),
   });
   expect(script.handled).toEqual([]);
 

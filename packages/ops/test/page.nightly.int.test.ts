@@ -132,7 +132,7 @@ describe.runIf(hasChromium)("the console's Overview", () => {
     }
     expect(reached).toEqual([
       'Skip to problems',
-      ...['Overview ✖ 2', 'Find', 'Errors'],
+      ...['Overview ✖ 2', 'Find', 'Errors', 'Failed work'],
       ...['Members', 'Members'],
       ...['Show all 100', ...Array.from({ length: 8 }, (_, at) => `cart/user-${at}`), 'Show all 99'],
       ...['Show all 99', 'Show all 99', 'Show all 100', 'Show all 99'],

@@ -5,7 +5,7 @@ import { expect } from 'vitest';
 
 /**
  * Checks that the page has no horizontal overflow and enough contrast, on a light desktop screen and on a
- * dark phone screen. Only the phone may have to scroll a table.
+ * dark phone screen. Only a table of the Overview may have to be scrolled, and only on the phone.
  */
 export async function expectReadable(page: Page): Promise<void> {
   for (const [colorScheme, width] of [
@@ -16,15 +16,15 @@ export async function expectReadable(page: Page): Promise<void> {
     await page.setViewportSize({ width, height: 844 });
     const overflow = await page.locator('html').evaluate((root) => root.scrollWidth - root.clientWidth);
     expect(overflow, `${width} pixels`).toBe(0);
-    if (colorScheme === 'light') expect(await findClippedTables(page), page.url()).toEqual([]);
+    expect(await findClippedTables(page, colorScheme === 'light' ? '' : '#view'), page.url()).toEqual([]);
     expect(await findLowContrastTexts(page), colorScheme).toEqual([]);
   }
 }
 
 /** Returns the headers of the tables that have a column out of sight. */
-const findClippedTables = (page: Page): Promise<readonly string[]> =>
+const findClippedTables = (page: Page, within: string): Promise<readonly string[]> =>
   page
-    .locator('.table')
+    .locator(`${within} .table`)
     .evaluateAll((boxes) =>
       boxes
         .filter((box) => box.scrollWidth > box.clientWidth)

@@ -39,6 +39,15 @@ test('a step that has used up its attempts is stuck, until a cancellation abando
   ]);
 });
 
+test('an abandoned step comes before the undos that have followed it', () => {
+  const entries = [{ kind: 'undo', name: 'pay', is: 'done', atMs: 9 }] as const;
+  const waits = { 'step 1 ship': { tries: 1, dueMs: 99 } };
+  expect(stepsOf('stuck', { entries, waits, cancellation: { why: 'late' } })).toEqual([
+    'ship: abandoned',
+    'undo pay: done',
+  ]);
+});
+
 test('the timeline has no start for a call, whose duration is not recorded', () => {
   const entries = [
     { kind: 'step', name: 'plain', is: 'done', atMs: 30, tookMs: 10 },

@@ -96,7 +96,10 @@ test('the step, error and time filters combine, and --dry-run lists their matche
 test('retry --all retries a run only once, even if it is stuck again at once', async () => {
   const { url, invoices, retried } = await startNodeWithStuckRuns(6);
   for (const id of '45') await invoices.get(id).ask.set({ stuckAgainMs: -1 });
-  expect((await command(url, 'retry invoice --all --yes')).out).toBe('6 retried.\n');
+  expect(await command(url, 'retry invoice --all --yes')).toMatchObject({
+    code: 0,
+    out: '5: The run is stuck.\n4: The run is stuck.\n4 retried, 2 stuck again.\n',
+  });
   expect(retried.toSorted().join('')).toBe('012345');
 });
 

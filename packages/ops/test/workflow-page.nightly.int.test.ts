@@ -46,7 +46,7 @@ test.runIf(hasChromium)(
     await page.getByRole('link', { name: 'Next page' }).click();
     await expect.poll(rows).toBe(10);
 
-    await page.getByLabel('Select 1').check();
+    await page.getByLabel('Select 1', { exact: true }).check();
     await page.getByLabel('Select 2').check();
     await click('Cancel 2 selected');
     await page.getByLabel('Reason').fill('late');
@@ -77,7 +77,7 @@ test.runIf(hasChromium)(
     await page.getByText('These steps ran after the failure: "refund".').waitFor();
     expect(retried).not.toContain('4');
     await click('Retry anyway');
-    await page.getByText('The run is running.').waitFor();
+    await page.getByText('Requested a retry.').waitFor();
     expect(retried).toContain('4');
   },
 );

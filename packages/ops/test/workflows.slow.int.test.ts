@@ -170,10 +170,8 @@ test.runIf(hasChromium)(
     printer.hasPaper = true;
     await page.getByLabel('type the entity id').fill('a');
     await page.getByRole('button', { name: 'Retry' }).click();
-    const outcome = page.getByRole('region', { name: 'Retry or cancel' }).locator('.outcome');
-    await expect.poll(() => outcome.innerText(), { timeout: 30_000 }).toMatch(/^The run is/);
+    await page.getByText('Requested a retry.').waitFor();
     expect(await parcels.get('a').result()).toBe('Ada');
-    await page.getByRole('button', { name: 'Refresh' }).click();
     await page.getByText('Result: "Ada"').waitFor();
   },
 );

@@ -274,7 +274,7 @@ test("a queue's own reminder doesn't catch up after it has failed", async () => 
 
 test('the list hides an error that an inspect option covers', async () => {
   const Desk = protocol('desk', { pass: ask<string>() });
-  const protocolOf = (type: string) => protocol(type, { renew: tell() });
+  const protocolOf = (type: string) => protocol(type, { renew: tell<string>() });
   const host = defineApp((cluster) => {
     const hostPlans = (type: string, inspect: false | (() => object)) =>
       cluster.entities(
@@ -288,14 +288,14 @@ test('the list hides an error that an inspect option covers', async () => {
         { inspect },
       );
     const desk = durable(Desk, {
-      on: { pass: (ctx, type) => ctx.outbox(protocolOf(type), 'bob').tell.renew() },
+      on: { pass: (ctx, type) => ctx.outbox(protocolOf(type), 'bob').tell.renew('with this card') },
     });
     const plans = [hostPlans('redacted', () => ({})), hostPlans('hidden', false)];
     return { cluster, plans, desks: cluster.entities(desk) };
   });
   await testCluster({ ...setUp().options, host }, async (t) => {
     const { cluster, plans, desks } = t.app;
-    for (const one of plans) await one.remind('ann', 'renew', { afterMs: 0 }, message('renew'));
+    for (const one of plans) await one.remind('ann', 'renew', { afterMs: 0 }, message('renew', ''));
     for (const type of ['redacted', 'hidden']) await desks.get('d').ask.pass(type);
     await skipSteps(t, 12, hourMs);
     const found = await listFailed(cluster);

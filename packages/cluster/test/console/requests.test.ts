@@ -86,7 +86,7 @@ describe('calling an entity from the console', () => {
       kind: 'answered',
       answer: { payload, headers: { operator: 'ann' } },
     });
-    expect(await call('note', 'pen')).toEqual({ kind: 'sent', result: 'accepted' });
+    expect(await call('note', 'pen')).toEqual({ kind: 'answered', answer: { $undefined: true } });
     expect(await call('items')).toEqual({ kind: 'answered', answer: ['pen'] });
     expect(await call('count', 2)).toEqual({ kind: 'streamed', values: [0, 1], isOver: true });
     expect(await call('count', 1e9)).toMatchObject({ values: { length: 20 }, isOver: false });

@@ -1,6 +1,6 @@
 // Parses the operands and options of the `outbox` subcommands.
 
-import { type DeadLetterFilter, deadLettersPerPage } from '../page/dead-letters.ts';
+import { type DeadLetterFilter, deadLettersPerPage } from './dead-letters.ts';
 import {
   type BulkChoices,
   type OptionValues,

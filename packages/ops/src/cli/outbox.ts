@@ -9,7 +9,7 @@ import {
   listAllDeadLetters,
   listDeadLetters,
   retryDeadLetters,
-} from '../page/dead-letters.ts';
+} from './dead-letters.ts';
 import { formatDuration, pluralize } from '../page/format.ts';
 import { listBacklogs, listDeadLetterStores } from '../page/outbox.ts';
 import type { AdminClient } from './admin-client.ts';

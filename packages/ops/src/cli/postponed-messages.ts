@@ -2,12 +2,7 @@
 
 import type { ShownOutboxMessage } from '@actor/cluster';
 import { applyToEach, type BulkOptions } from '../page/bulk.ts';
-import {
-  type DeadLetterFilter,
-  matchesLetter,
-  type RetryResult,
-  withoutPayload,
-} from '../page/dead-letters.ts';
+import { type DeadLetterFilter, matchesLetter, type RetryResult, withoutPayload } from './dead-letters.ts';
 import { formatCount } from '../page/format.ts';
 import { scanList, scannedItemsMax } from '../page/list-scan.ts';
 import type { AdminClient } from './admin-client.ts';

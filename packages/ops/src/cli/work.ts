@@ -5,14 +5,16 @@ import type { ConsoleQuestions, PendingWork } from '@actor/cluster';
 import { idsWithResult, summarizeResults } from '../page/bulk.ts';
 import {
   applyToWork,
-  failedKinds,
+  describeWork,
+  describeWorkCounts,
+  describeWorkResult,
   matchesWork,
   type WorkAction,
   workIdOf,
   type WorkResult,
 } from '../page/failed-work.ts';
 import { toIsoTime } from '../page/failure-filter.ts';
-import { formatCount, formatList, pluralize } from '../page/format.ts';
+import { formatCount, pluralize } from '../page/format.ts';
 import { scannedItemsMax } from '../page/list-scan.ts';
 import { describeResult, describeRetryRisks } from '../page/run-actions.ts';
 import type { AdminClient } from './admin-client.ts';
@@ -29,8 +31,6 @@ interface WorkContext {
   readonly endpoint: AdminClient;
   readonly shell: Shell;
 }
-
-const nouns = ['reminder', 'dead letter', 'queued input', 'stuck run'];
 
 export const runWorkCommand = (command: WorkCommand, context: WorkContext): Promise<number> =>
   ({ list, erase, retry: change, discard: change })[command.action](command, context);
@@ -56,7 +56,11 @@ async function list(command: WorkCommand, { isJson, endpoint, shell }: WorkConte
     counts.set(item.kind, (counts.get(item.kind) ?? 0) + 1);
   }
   if (isFailed && !isJson)
-    shell.print(counts.size === 0 ? 'No failed work.\n' : `Failed: ${describeCounts(counts)}.\n`);
+    shell.print(
+      counts.size === 0
+        ? 'No failed work.\n'
+        : `Failed: ${describeWorkCounts((kind) => counts.get(kind) ?? 0)}.\n`,
+    );
   else if (counts.size === 0 && !isJson) shell.print(`${sanitizeText(`"${subject}" has no work.`)}\n`);
   return isFailed && counts.size > 0 ? exitCode.problem : exitCode.ok;
 }
@@ -83,10 +87,7 @@ async function change(command: WorkCommand, context: WorkContext): Promise<numbe
   const { filter, isConfirmed, isDryRun } = command;
   const action = command.action === 'retry' ? 'retry' : 'discard';
   const { items, isComplete } = await collect(command, context);
-  const counts = new Map(
-    failedKinds.map((kind) => [kind, items.filter((item) => item.kind === kind).length]),
-  );
-  const plan = `${action} ${describeCounts(counts) || 'nothing'}`;
+  const plan = `${action} ${describeWork(items) || 'nothing'}`;
   if (isDryRun) {
     const lines = [...items.map(formatItem), `Dry run: would ${plan}.`];
     shell.print(`${isJson ? JSON.stringify({ items, isComplete }) : lines.join('\n')}\n`);
@@ -172,18 +173,9 @@ async function applyWithConfirmation(
 }
 
 function describe(result: WorkResult): string {
-  if (result.is === 'failed') return result.why;
-  if (result.is !== 'unconfirmed') return 'It has succeeded, or was discarded, since it was listed.';
+  if (result.is !== 'unconfirmed') return describeWorkResult(result);
   return result.stepsAfterFailure.length > 0 ? retryAnywayAdvice : 'The retry was declined.';
 }
-
-const describeCounts = (counts: ReadonlyMap<string, number>): string =>
-  formatList(
-    failedKinds.flatMap((kind, at) =>
-      counts.get(kind) ? pluralize(counts.get(kind) ?? 0, nouns[at] ?? kind) : [],
-    ),
-    nouns.length,
-  );
 
 function formatItem(item: Item): string {
   const kind = item.kind.padEnd(11);

@@ -102,7 +102,8 @@ async function applyToAllRuns(command: ActionCommand, context: ActionContext): P
       ];
   }
 
-  const reported = results.filter(({ is }) => is === 'failed' || is === 'skipped');
+  const stuck = results.filter((result) => result.is === 'applied' && result.status.state === 'stuck');
+  const reported = [...results.filter(({ is }) => is === 'failed' || is === 'skipped'), ...stuck];
   shell.print(
     isJson
       ? `${JSON.stringify(toJsonReport(results, isComplete))}\n`

@@ -1,4 +1,4 @@
-// The panels about actors: throughput, protocols, mailboxes, stuck handlers and dead letters.
+// The panels about actors: throughput, protocols, mailboxes, stuck handlers and dropped messages.
 
 import type { WaitingAsk } from '@actor/core';
 import { compareInternalLast } from './internal-types.ts';
@@ -116,7 +116,7 @@ export function deadLettersPanel({ deadLetters: items }: Traffic): Panel {
   const lost = sumOrZero(items.map((item) => item.count));
   return {
     id: 'dead-letters',
-    title: 'Dead letters',
+    title: 'Dropped messages',
     emptyText: 'no dropped messages',
     summary: lost === 0 ? 'None' : `${formatCount(lost)} since the nodes started`,
     columns: [textColumn('Reason'), numberColumn('Per second'), numberColumn('Total')],

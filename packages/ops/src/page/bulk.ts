@@ -2,16 +2,26 @@
 // attempted at most once, so one that fails again during the action is left for the operator.
 
 import { formatCount } from './format.ts';
+import { groupBy } from './group-by.ts';
 
 export interface BulkOptions {
   /** Aborts the bulk action. Requests in flight still finish. */
   readonly signal: AbortSignal;
   /** Returns the message to report for an error that a request threw. */
   readonly describeError: (error: unknown) => string;
+  /** Returns true if the request that threw this error may have been applied. */
+  readonly isOutcomeUnknown?: (error: unknown) => boolean;
   readonly onProgress?: (finished: number) => void;
 }
 
-export interface FailedResult {
+interface Labelled {
+  /** Replaces the usual word for the result in a summary, if that word would claim too much. */
+  readonly label?: string | undefined;
+}
+
+export const unknownOutcomeLabel = 'with an unknown outcome';
+
+export interface FailedResult extends Labelled {
   readonly is: 'failed';
   readonly why: string;
   /** True if the receiver itself rejected the request, so sending it again does not help. */
@@ -19,7 +29,7 @@ export interface FailedResult {
 }
 
 type Outcome = 'applied' | 'skipped' | 'failed' | 'unconfirmed';
-type Outcomes = readonly { readonly id: string; readonly is: Outcome }[];
+type Outcomes = readonly (Labelled & { readonly id: string; readonly is: Outcome })[];
 
 /**
  * The number of requests that a bulk action keeps in flight. It stays below the six connections that a
@@ -40,7 +50,7 @@ const consecutiveErrorsMax = 20;
 export async function applyToEach<Result extends { readonly is: Outcome }>(
   groups: readonly (readonly string[])[],
   apply: (id: string) => Promise<Result>,
-  { signal, describeError, onProgress }: BulkOptions,
+  { signal, describeError, isOutcomeUnknown, onProgress }: BulkOptions,
 ): Promise<readonly ((Result | FailedResult) & { readonly id: string })[]> {
   const results = new Map<string, Result | FailedResult>();
   const queue = groups.values();
@@ -54,7 +64,8 @@ export async function applyToEach<Result extends { readonly is: Outcome }>(
           results.set(id, await apply(id));
           consecutiveErrors = 0;
         } catch (error) {
-          results.set(id, { is: 'failed', why: describeError(error), isRefusal: false });
+          const label = isOutcomeUnknown?.(error) === true ? unknownOutcomeLabel : undefined;
+          results.set(id, { is: 'failed', why: describeError(error), isRefusal: false, label });
           consecutiveErrors += 1;
           hasGivenUp ||= consecutiveErrors >= consecutiveErrorsMax;
         }
@@ -63,7 +74,7 @@ export async function applyToEach<Result extends { readonly is: Outcome }>(
   };
   await Promise.all(Array.from({ length: bulkConcurrency }, runWorker));
   const why = `Not attempted: ${signal.aborted ? 'the action was stopped' : `${consecutiveErrorsMax} requests in a row failed`}.`;
-  const notAttempted: FailedResult = { is: 'failed', why, isRefusal: false };
+  const notAttempted: FailedResult = { is: 'failed', why, isRefusal: false, label: 'not attempted' };
   return groups.flat().map((id) => ({ id, ...(results.get(id) ?? notAttempted) }));
 }
 
@@ -74,11 +85,16 @@ const pastTense = { retry: 'retried', cancel: 'cancelled', discard: 'discarded' 
 
 /** Returns a summary such as `118 retried, 1 failed, 1 waiting for confirmation.` */
 export function summarizeResults(results: Outcomes, action: keyof typeof pastTense): string {
-  const applied = `${formatCount(idsWithResult(results, 'applied').length)} ${pastTense[action]}`;
-  const labels = { skipped: 'skipped', failed: 'failed', unconfirmed: 'waiting for confirmation' } as const;
-  const others = (['skipped', 'failed', 'unconfirmed'] as const).flatMap((is) => {
-    const { length } = idsWithResult(results, is);
-    return length === 0 ? [] : `${formatCount(length)} ${labels[is]}`;
-  });
-  return `${[applied, ...others].join(', ')}.`;
+  const labels = {
+    applied: pastTense[action],
+    skipped: 'skipped',
+    failed: 'failed',
+    unconfirmed: 'waiting for confirmation',
+  };
+  const sorted = Object.keys(labels).flatMap((outcome) => results.filter(({ is }) => is === outcome));
+  const groups = new Map<string, Outcomes>([
+    [labels.applied, []],
+    ...groupBy(sorted, ({ is, label }) => label ?? labels[is]),
+  ]);
+  return `${Array.from(groups, ([label, { length }]) => `${formatCount(length)} ${label}`).join(', ')}.`;
 }

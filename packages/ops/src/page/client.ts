@@ -1,9 +1,10 @@
 // The console's browser entry point. It polls its node for snapshots and renders them. This file and its
 // imports are bundled by `script.ts`.
 
-import { setAttribute, setText } from './elements.ts';
+import { createElement, setAttribute, setText } from './elements.ts';
 import type { PanelId } from './finding.ts';
 import { FindingsView } from './findings-view.ts';
+import { listOtherConsoles } from './other-consoles.ts';
 import { buildReport, type ClusterReport } from './report.ts';
 import type { Panel } from './panel.ts';
 import { PanelView } from './panel-view.ts';
@@ -22,6 +23,7 @@ const pollIntervalMs = 2_000;
  * the other nodes' data.
  */
 const pollTimeoutMs = 10_000;
+const otherConsolesMax = 5;
 const tokenRejectedMessage = 'The node rejected this token.';
 
 /** Thrown when the node responds with an HTTP error status instead of a snapshot. */
@@ -41,17 +43,18 @@ class ConsoleApp {
   );
   readonly #panelViews = new Map<PanelId, PanelView>();
   readonly #session: ConsoleSession = new ConsoleSession({
-    onSignIn: () => this.#promptForToken(''),
+    onSignIn: () => this.#promptForToken('', true),
     onToken: () => {
-      this.#tokenForm.hidden = true;
-      this.#viewRouter.openCurrentView();
+      this.#isSigningIn = true;
       this.#schedulePoll(0);
     },
+    onChange: () => this.#viewRouter.followChange(),
   });
-  readonly #viewRouter = new ViewRouter(this.#session, {
+  readonly #viewRouter: ViewRouter = new ViewRouter(this.#session, {
     nav: requireElement('views'),
     now: requireElement('now'),
     others: requireElement('view'),
+    jobs: requireElement('jobs'),
   });
   #report: ClusterReport | undefined;
   /** The time of the last response, or of the page load if there has been no response yet. */
@@ -59,6 +62,9 @@ class ConsoleApp {
   #isOffline = false;
   #pollTimer: number | undefined;
   #isPolling = false;
+  /** True until the node has accepted a new token. */
+  #isSigningIn = false;
+  #isAuthorized = false;
 
   start(): void {
     window.addEventListener('hashchange', () => {
@@ -69,13 +75,21 @@ class ConsoleApp {
       if (location.hash.startsWith('#/')) window.scrollTo(0, 0);
     });
     this.#navigate();
+    // A link to the current view loads it again.
+    document.addEventListener('click', ({ target, ctrlKey, metaKey }) => {
+      const isCurrent = target instanceof HTMLAnchorElement && target.href === location.href;
+      if (isCurrent && !ctrlKey && !metaKey) this.#viewRouter.openCurrentView();
+    });
+    requireElement('sign-out').addEventListener('click', () => this.#session.signOut());
+    requireElement('token-back').addEventListener('click', () => (this.#tokenForm.hidden = true));
     document.addEventListener('visibilitychange', () => this.#schedulePoll(0));
     this.#tokenForm.addEventListener('submit', (event) => {
       event.preventDefault();
       const token = this.#tokenInput.value.trim();
       this.#tokenInput.value = '';
-      if (!isValidHeaderValue(token)) return this.#promptForToken(tokenRejectedMessage);
-      this.#session.token = token;
+      if (!isValidHeaderValue(token)) return this.#promptForToken(tokenRejectedMessage, this.#isAuthorized);
+      setText(requireElement('token-refused'), 'Checking the token…');
+      this.#session.signIn(token);
     });
     this.#schedulePoll(0);
   }
@@ -84,9 +98,11 @@ class ConsoleApp {
     // The link that `actor-ops dev` prints contains the console's access key. Store the key as the token, and
     // remove it from the address bar.
     const key = /^#key=([\w-]+)$/.exec(location.hash)?.[1];
-    if (key === undefined) return this.#viewRouter.openCurrentView();
-    history.replaceState(null, '', location.pathname);
-    this.#session.token = key;
+    if (key !== undefined) {
+      history.replaceState(null, '', location.pathname);
+      this.#session.signIn(key);
+    }
+    this.#viewRouter.openCurrentView();
   }
 
   /** Schedules the next poll, unless the tab is hidden. */
@@ -104,17 +120,21 @@ class ConsoleApp {
         headers,
         signal: AbortSignal.timeout(pollTimeoutMs),
       });
+      const body = await response.text();
+      // The response says nothing about a token that was set during the request.
+      if (token !== this.#session.token) return this.#schedulePoll(0);
       if (response.status === 401 || response.status === 403) {
-        const reason =
-          response.status === 403 ? await response.text() : token === null ? '' : tokenRejectedMessage;
-        // Try again if the token has changed during the request, which happens when another tab shares its
-        // token.
-        if (token !== this.#session.token) return this.#schedulePoll(0);
-        this.#session.token = null;
-        return this.#promptForToken(reason);
+        this.#session.forgetToken();
+        return this.#promptForToken(
+          response.status === 403 ? body : token === null ? '' : tokenRejectedMessage,
+        );
       }
       if (!response.ok) throw new HttpStatusError(`HTTP status ${response.status}`);
-      this.#showSnapshot((await response.json()) as Snapshot);
+      if (this.#isSigningIn) this.#viewRouter.openCurrentView();
+      if (this.#isSigningIn || !this.#isAuthorized) this.#tokenForm.hidden = true;
+      [this.#isSigningIn, this.#isAuthorized] = [false, true];
+      requireElement('sign-out').hidden = token === null;
+      this.#showSnapshot(JSON.parse(body) as Snapshot);
     } catch (error) {
       this.#showOffline(error);
     } finally {
@@ -160,11 +180,10 @@ class ConsoleApp {
     const forMs = Date.now() - this.#lastResponseAt.getTime();
     const reason = error instanceof HttpStatusError ? ` (${error.message})` : '';
     const outageMessage = `${host} has not responded for ${formatDuration(forMs)}${reason}.`;
-    const staleMessage = `The data below is from ${this.#lastResponseAt.toLocaleTimeString()}.`;
-    setText(
-      this.#offlineBanner,
-      this.#report === undefined ? outageMessage : `${outageMessage} ${staleMessage}`,
-    );
+    const staleMessage = `The data below is from ${this.#lastResponseAt.toLocaleTimeString()} or earlier.`;
+    const hasData = this.#report !== undefined && this.#tokenForm.hidden;
+    setText(requireElement('outage'), hasData ? `${outageMessage} ${staleMessage}` : outageMessage);
+    if (!this.#isOffline) this.#showOtherConsoles(hasData ? this.#report?.snapshot : undefined);
     this.#offlineBanner.hidden = false;
     setAttribute(document.body, 'class', 'old');
     if (this.#report !== undefined) this.#findingsView.markStale();
@@ -173,7 +192,27 @@ class ConsoleApp {
     document.title = `? ${this.#report?.snapshot.clusterName ?? host}`;
   }
 
-  #promptForToken(reason: string): void {
+  #showOtherConsoles(snapshot: Snapshot = {}): void {
+    const entries = listOtherConsoles(snapshot)
+      .slice(0, otherConsolesMax)
+      .map(({ nodeId, url, onlyOn }) =>
+        createElement(
+          'li',
+          {},
+          `${nodeId}: `,
+          onlyOn === undefined ? createElement('a', { href: url }, url) : `${url} on ${onlyOn}`,
+        ),
+      );
+    const title = entries.length > 0 ? ['Try the console of another node:'] : [];
+    requireElement('other-consoles').replaceChildren(...title, createElement('ul', {}, ...entries));
+  }
+
+  /** Shows the sign-in form, and the style sheet hides all data. An authorized user may go back instead. */
+  #promptForToken(reason: string, isAuthorized = false): void {
+    this.#isAuthorized = isAuthorized;
+    requireElement('token-back').hidden = !isAuthorized;
+    this.#offlineBanner.hidden = true;
+    if (!isAuthorized) document.title = 'Console';
     this.#tokenForm.hidden = false;
     setText(requireElement('token-refused'), reason);
     this.#tokenInput.focus();

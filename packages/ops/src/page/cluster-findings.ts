@@ -22,7 +22,7 @@ export function clusterFindings(now: Snapshot, before?: Snapshot): readonly Find
   const groups = raftGroups(now);
   const isLeaderless = groups[0] !== undefined && groups[0].leader === undefined;
   return [
-    ...groups.flatMap(leaderFindings),
+    ...groups.flatMap((group, index) => leaderFindings(group, index, now)),
     ...unresponsiveNodeFindings(now, groups),
     ...(isLeaderless ? [] : unownedShardFindings(now, before)),
     ...partitionFindings(now, before),
@@ -40,10 +40,16 @@ export function clusterFindings(now: Snapshot, before?: Snapshot): readonly Find
   ];
 }
 
-function leaderFindings({ name, leader, voters, answering }: RaftGroup, index: number): readonly Finding[] {
+function leaderFindings(
+  { name, leader, voters, answering }: RaftGroup,
+  index: number,
+  { clusterName = 'NAME' }: Snapshot,
+): readonly Finding[] {
   if (leader !== undefined) return [];
   const quorum = quorumSize(voters);
   const votes = `${answering.length} of ${voters.length} voters are responding, and a quorum needs ${quorum}`;
+  const absent = formatList(voters.filter((voter) => !answering.includes(voter)));
+  const repair = `Start ${absent} again with the same data, or repair the network. Only if their disks are lost: restore a backup, or stop the remaining nodes and run "npx @actor/serve recover ${clusterName}" on each.`;
   return [
     {
       key: `leader:${name}`,
@@ -51,7 +57,9 @@ function leaderFindings({ name, leader, voters, answering }: RaftGroup, index: n
       panel: 'raft',
       text: `${index === 0 ? 'The cluster' : `Raft group ${name}`} has no leader: writes are blocked`,
       advice:
-        answering.length < quorum ? `${votes}.` : `${votes}. They should elect a leader within seconds.`,
+        answering.length < quorum
+          ? `${votes}. ${index === 0 ? repair : ''}`.trim()
+          : `${votes}. They should elect a leader within seconds.`,
     },
   ];
 }
@@ -91,7 +99,7 @@ function adviceForUnresponsive(
   unresponsive: readonly string[],
   { nodes = [], by }: Snapshot,
   groups: readonly RaftGroup[],
-): string | undefined {
+): string {
   const reaching = nodes
     .filter(({ links = [] }) => links.some((link) => link.isUp && unresponsive.includes(link.nodeId)))
     .map(({ nodeId }) => nodeId);
@@ -102,8 +110,17 @@ function adviceForUnresponsive(
   const isAtQuorum = groups.some(
     ({ leader, voters, answering }) => leader !== undefined && answering.length === quorumSize(voters),
   );
-  if (isAtQuorum) return 'If one more node fails, writes stop.';
-  return unresponsive.length > 1 ? `These nodes are down, or ${by} is partitioned from them.` : undefined;
+  const [name = '', ...others] = unresponsive;
+  const isVoter = groups.some(({ voters }) => voters.includes(name));
+  return [
+    isAtQuorum && 'If one more node fails, writes stop.',
+    others.length > 0 && `These nodes are down, or ${by} is partitioned from them.`,
+    isVoter
+      ? `If ${name} is down, start it again with its name and its data, as in "NODE_NAME=${name} DATA_DIR=… node dist/main.js".${others.length > 0 ? ' Do the same for the others.' : " If it won't return, add a new node, which takes over its vote."}`
+      : 'Start a new process for each node that is down.',
+  ]
+    .filter(Boolean)
+    .join(' ');
 }
 
 function uninspectableNodeFindings({ missing = [] }: Snapshot): readonly Finding[] {

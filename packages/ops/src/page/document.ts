@@ -40,16 +40,17 @@ const renderHtml = (script: string): string => `<!doctype html>
 </head>
 <body>
 <a class="skip" href="#verdict">Skip to problems</a>
-<header><h1 id="cluster">Console</h1><p id="status">Connecting…</p><nav id="views" aria-label="Views"></nav></header>
+<header><h1 id="cluster">Console</h1><p id="status">Connecting…</p><nav id="views" aria-label="Views"></nav><button id="sign-out" class="quiet" hidden>Sign out</button></header>
 <noscript>This page needs JavaScript. Without it, use /health/ready and /metrics to check the node.</noscript>
-<p id="alarm" hidden></p>
+<div id="alarm" hidden><p id="outage"></p><div id="other-consoles"></div></div>
 <form id="token" hidden>
 <label for="token-input">Enter the admin token for this node:</label>
 <input id="token-input" type="password" autocomplete="off" required aria-describedby="token-refused">
 <p id="token-refused" role="alert"></p>
-<button>Sign in</button>
+<div class="inline"><button>Sign in</button><button id="token-back" type="button">Back</button></div>
 </form>
 <p id="news" class="visually-hidden" role="status"></p>
+<div id="jobs"></div>
 <main id="now">
 <section aria-labelledby="verdict"><h2 id="verdict" tabindex="-1"></h2><ul id="findings"></ul></section>
 <div id="trends"></div>

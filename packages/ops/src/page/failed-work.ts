@@ -3,8 +3,15 @@
 import type { CallOutcome, ConsoleQuestions, PendingWork } from '@actor/cluster';
 import { applyToEach, type BulkOptions, type FailedResult } from './bulk.ts';
 import { type FailureFilter, matchesError, matchesTime } from './failure-filter.ts';
+import { formatList, pluralize } from './format.ts';
 import { groupBy } from './group-by.ts';
-import { type ActionResult, applyRunAction, type RetryAction } from './run-actions.ts';
+import {
+  type ActionResult,
+  applyRunAction,
+  describeResult,
+  type RunAction,
+  toFailedResult,
+} from './run-actions.ts';
 
 export type AskConsole = <N extends keyof ConsoleQuestions>(
   name: N,
@@ -13,13 +20,24 @@ export type AskConsole = <N extends keyof ConsoleQuestions>(
 
 export const failedKinds: readonly string[] = ['reminder', 'dead-letter', 'inputs', 'run'];
 
+const nouns = ['reminder', 'dead letter', 'queued input', 'stuck run'];
+
+/** Returns a phrase such as `1 reminder and 3 dead letters`, or an empty string if there are no items. */
+export const describeWorkCounts = (count: (kind: string) => number): string =>
+  formatList(
+    failedKinds.flatMap((kind, at) => (count(kind) > 0 ? pluralize(count(kind), nouns[at] ?? kind) : [])),
+  );
+
+export const describeWork = (items: readonly Pick<PendingWork, 'kind'>[]): string =>
+  describeWorkCounts((kind) => items.filter((item) => item.kind === kind).length);
+
 export interface FailedWorkFilter extends FailureFilter {
   readonly kind?: string | undefined;
   /** One item as {@link workIdOf} names it, or `TYPE/ID` for all items of that entity. */
   readonly id?: string | undefined;
 }
 
-export type WorkAction = { readonly name: 'discard' } | RetryAction;
+export type WorkAction = { readonly name: 'discard' } | RunAction;
 export type WorkResult = (ActionResult | { readonly is: 'applied' | 'skipped' }) & { readonly id: string };
 
 /** Returns `TYPE/ID`, followed by `#` and a reminder's name or a dead letter's id. */
@@ -73,13 +91,18 @@ async function applyToItem(
     return toCallResult(
       await ask('call', { ...entity, message: 'resolveFailed', payload: { runId: key, discards } }),
     );
-  if (action.name === 'retry') return applyRunAction((question) => ask('call', question), entity, action);
+  if (action.name !== 'discard') return applyRunAction((question) => ask('call', question), entity, action);
   return toCallResult(await ask('call', { ...entity, message: 'workflow-discard' }));
 }
+
+export const describeWorkResult = (result: WorkResult): string =>
+  result.is === 'failed' || result.is === 'unconfirmed' || 'status' in result
+    ? describeResult(result)
+    : 'It has succeeded, or was discarded, since it was listed.';
 
 const toResult = (wasFound: boolean) => ({ is: wasFound ? 'applied' : 'skipped' }) as const;
 
 const toCallResult = (outcome: CallOutcome): FailedResult | ReturnType<typeof toResult> =>
   outcome.kind === 'failed'
-    ? { is: 'failed', why: outcome.why, isRefusal: false }
+    ? toFailedResult(outcome)
     : toResult(outcome.kind === 'answered' && outcome.answer === true);

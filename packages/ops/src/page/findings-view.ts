@@ -4,7 +4,7 @@ import { reconcileChildren, createElement, setAttribute, setText } from './eleme
 import { type Severity, type PanelId, severityIcons } from './finding.ts';
 import { setLinkedText } from './linked-text.ts';
 import type { TrackedFinding } from './report.ts';
-import { formatDuration } from './format.ts';
+import { formatDuration, pluralize } from './format.ts';
 
 /** A severity icon, with a label for screen readers. */
 export class SeverityIcon {
@@ -66,8 +66,13 @@ export class FindingsView {
   }
 
   show(findings: readonly TrackedFinding[], titles: ReadonlyMap<PanelId, string>): void {
-    const isHealthy = findings.every(({ level }) => level === 'note');
-    setText(this.#title, isHealthy ? 'No problems found' : 'Problems');
+    const notes = findings.filter(({ level }) => level === 'note').length;
+    const isHealthy = notes === findings.length;
+    const problems = pluralize(findings.length - notes, 'problem');
+    setText(
+      this.#title,
+      isHealthy ? 'No problems found' : notes > 0 ? `${problems} and ${pluralize(notes, 'note')}` : problems,
+    );
     setAttribute(this.#title, 'class', isHealthy ? 'fine' : undefined);
     this.#findingViews = new Map(
       findings.map(({ key }) => [key, this.#findingViews.get(key) ?? new FindingView()]),

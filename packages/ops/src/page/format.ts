@@ -4,6 +4,8 @@ const integerFormat = new Intl.NumberFormat('en-US', { maximumFractionDigits: 0 
 
 export const formatCount = (value: number): string => integerFormat.format(value);
 
+export const capitalize = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}`;
+
 /** Formats a count with a noun, such as `1 node` or `3 nodes`. */
 export function pluralize(value: number, noun: string): string {
   const plural = noun.endsWith('x')
@@ -40,9 +42,15 @@ export function formatList(names: readonly string[], max = 5): string {
   return shown.length < 2 ? shown.join('') : `${shown.slice(0, -1).join(', ')} and ${shown.at(-1)}`;
 }
 
+/** Makes stray spaces and invisible characters visible, so that two different ids never look alike. */
+export const revealSpaces = (text: string): string =>
+  text
+    .replaceAll(/(?<=^|\/) +| {2,}| $/g, (spaces) => '␣'.repeat(spaces.length))
+    .replaceAll(/[^\S ]|\p{Cf}/gu, (char) => `\\u{${char.codePointAt(0)?.toString(16)}}`);
+
 /**
  * Shortens an address for display: `entity://cart/ada` becomes `cart/ada`, and
  * `tcp://10.0.0.1:8081/lot-7` becomes `lot-7`.
  */
 export const actorName = (address: unknown): string =>
-  typeof address === 'string' ? address.replace(/^(entity:\/\/|\w+:\/\/[^/]*\/)/, '') : '';
+  typeof address === 'string' ? revealSpaces(address.replace(/^(entity:\/\/|\w+:\/\/[^/]*\/)/, '')) : '';

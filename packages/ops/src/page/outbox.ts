@@ -67,7 +67,7 @@ export function outboxFindings(now: Snapshot): readonly Finding[] {
     panel: 'entities',
     text: `${pluralize(count, 'outbox message')} in the store of ${store} failed and will not be retried`,
     advice: `Retry or delete them in the console, or start with the CLI command "outbox dead-letters ${store}".`,
-    more: { href: linkTo({ view: 'undelivered', kind: store }), title: 'Outbox dead letters' },
+    more: { href: linkTo({ view: 'failed', work: 'dead-letter' }), title: 'Dead letters' },
   }));
   return limitFindings([...deadLetters, ...backlogs], 'outbox problem', 'not shown');
 }

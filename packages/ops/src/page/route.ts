@@ -3,18 +3,19 @@
 
 export interface ConsoleRoute {
   /** The view to show. A URL fragment that names none of these views shows the Overview. */
-  readonly view: 'find' | 'entity' | 'reminders' | 'errors' | 'workflows' | 'undelivered';
-  /** The entity type. In the view of dead letters, it is the name of their store. */
+  readonly view: 'find' | 'entity' | 'reminders' | 'errors' | 'workflows' | 'failed';
+  /** The entity type. */
   readonly kind?: string | undefined;
   readonly id?: string | undefined;
   /** The state by which workflow runs are filtered. */
   readonly state?: string | undefined;
-  /** The conditions of the filter in a list of workflow runs or dead letters. */
+  /** The conditions of the filter in a list of workflow runs or failed work. */
   readonly startedBy?: string | undefined;
   readonly label?: string | undefined;
   readonly step?: string | undefined;
   readonly cause?: string | undefined;
-  readonly receiverType?: string | undefined;
+  readonly work?: string | undefined;
+  readonly exceptTypes?: string | undefined;
   readonly message?: string | undefined;
   readonly error?: string | undefined;
   readonly since?: string | undefined;
@@ -29,7 +30,7 @@ const viewNames: readonly ConsoleRoute['view'][] = [
   'reminders',
   'errors',
   'workflows',
-  'undelivered',
+  'failed',
 ];
 
 const conditionNames = [
@@ -37,7 +38,8 @@ const conditionNames = [
   'label',
   'step',
   'cause',
-  'receiverType',
+  'work',
+  'exceptTypes',
   'message',
   'error',
   'since',

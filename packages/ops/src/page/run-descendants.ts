@@ -3,6 +3,7 @@
 
 import type { ConsoleEntity, ConsoleQuestions, EntityDescription, RunOutline } from '@actor/cluster';
 import { formatCount } from './format.ts';
+import { describeRunState } from './workflows.ts';
 
 type ReadEntity = (question: ConsoleQuestions['entity']['question']) => Promise<EntityDescription>;
 
@@ -70,8 +71,8 @@ async function readOutline(
 }
 
 /** Returns the phrase that follows a descendant's name, such as `(3 levels down) is stuck at "flash": Error: …`. */
-export function describeDescendant({ depth, state, step, error, why }: Descendant): string {
+export function describeDescendant({ depth, state, isUndoing, step, error, why }: Descendant): string {
   const level = depth > 1 ? `(${formatCount(depth)} levels down) ` : '';
   if (why !== undefined) return `${level}can't be read: ${why}`;
-  return `${level}is ${state}${step === undefined ? '' : ` at "${step}"`}${error === undefined ? '' : `: ${error.name}: ${error.message}`}`;
+  return `${level}is ${describeRunState({ state, cancelled: isUndoing })}${step === undefined ? '' : ` at "${step}"`}${error === undefined ? '' : `: ${error.name}: ${error.message}`}`;
 }

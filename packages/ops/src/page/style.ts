@@ -26,6 +26,15 @@ h1 { margin: 0; font-size: 1.1rem; color: var(--text); overflow-wrap: anywhere; 
 h2 { margin: 0; font-size: 1.05rem; }
 header p, section p { margin: 0; }
 #alarm { margin: .5rem 0; padding: .75rem 1rem; border: 3px dashed var(--broken); background: var(--broken-card); color: var(--broken); font-weight: 600; font-size: 1.15rem; }
+#alarm p, #alarm ul { margin: 0; overflow-wrap: anywhere; }
+#alarm a { color: inherit; }
+#other-consoles { font-size: 1rem; font-weight: 400; }
+body:has(#token:not([hidden])) :is(main, nav, #jobs, #status, #news, #sign-out) { display: none; }
+#jobs { overflow-wrap: anywhere; }
+#jobs .card { margin: .5rem 0; border: 2px solid var(--link); }
+#jobs p { margin: 0; }
+#jobs ul, .confirm ul { margin: 0; padding: 0; max-height: 16rem; overflow-y: auto; list-style: none; }
+section[aria-busy='true'] > .body { opacity: .55; }
 .old main { filter: grayscale(1); }
 .old #panels section, .old #findings li { border-style: dashed; border-color: var(--muted) !important; }
 #verdict { font-size: 1.1rem; padding: .25rem 0; }
@@ -97,6 +106,8 @@ h4 { margin: .7rem 0 .2rem; font-size: .9rem; color: var(--muted); }
 .stack, .fields { display: grid; gap: .75rem; align-content: start; grid-template-columns: minmax(0, 1fr); }
 .columns { display: grid; grid-template-columns: minmax(0, 3fr) minmax(0, 2fr); gap: .75rem; }
 .row { display: flex; gap: .75rem; justify-content: space-between; align-items: center; }
+.wraps { flex-wrap: wrap; }
+.wraps > :first-child { flex: 1 1 18rem; }
 .row > button { flex: none; }
 .row > * { min-width: 0; }
 .row > :has(> button) { min-width: 5.5rem; }
@@ -119,6 +130,7 @@ p.fine { color: var(--fine); }
 .confirm { padding: .7rem .9rem; }
 .confirm label span { color: var(--text); }
 pre, code, textarea { font: .875rem/1.5 ui-monospace, Menlo, Consolas, monospace; }
+code { white-space: pre-wrap; }
 pre { margin: .2rem 0; padding: .5rem .7rem; max-height: 32rem; overflow: auto; white-space: pre-wrap; background: var(--code); border-radius: .35rem; }
 pre .text, code .text { color: var(--fine); }
 pre .plain, code .plain { color: var(--link); }
@@ -155,7 +167,8 @@ button[aria-busy='true'] { cursor: progress; }
   .columns [aria-label='History'] { order: 1; }
 }
 @media (max-width: 40rem) {
-  header nav { flex-basis: 100%; margin: .25rem 0 0; }
+  header nav { order: 1; flex-basis: 100%; margin: .25rem 0 0; }
+  header nav a { padding-inline: .5rem; }
   .card { padding-inline: .6rem; }
   .number + :not(.number) { padding-left: .9rem; }
   body { padding-inline: .6rem; }
@@ -163,6 +176,10 @@ button[aria-busy='true'] { cursor: progress; }
   #findings .broken strong { font-size: 1.2rem; }
   #findings strong { font-size: 1.1rem; }
   #findings li > a { grid-column: 2; grid-row: auto; }
+  #view thead, #view td:empty { display: none; }
+  #view tr { display: block; padding: .4rem 0; border-top: 1px solid var(--line); }
+  #view td { display: block; min-width: 0 !important; padding: .1rem 0; border: 0; }
+  #view td + td::before { content: attr(data-column) ': '; color: var(--muted); }
   table { font-size: .85rem; }
   th, td { padding-inline: .25rem; }
   tbody th { min-width: 5rem; }

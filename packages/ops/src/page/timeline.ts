@@ -35,7 +35,7 @@ export interface StoredRun {
   readonly waits?: Readonly<Record<string, PendingStep>>;
   readonly failedAttempts?: readonly FailedAttempt[];
   readonly inbox?: readonly { readonly name: string; readonly value?: string }[];
-  readonly cancellation?: { readonly why: string };
+  readonly cancellation?: { readonly why: string; readonly defersUndo?: boolean };
 }
 
 interface RunTags {
@@ -114,7 +114,7 @@ const internalEntryKinds = ['format', 'strict'];
 export const stepTitle = (kind: string, nth: number, name: string): string =>
   `${titlePrefixes[kind] ?? ''}${name}${nth > 1 ? ` (${nth})` : ''}`;
 
-/** Returns the steps of a run, in the order in which they were first recorded. */
+/** Returns the steps of a run, in the order in which they were first recorded. The undos also follow the unfinished steps. */
 export function buildTimeline({
   entries,
   waits = {},
@@ -122,8 +122,12 @@ export function buildTimeline({
   cancellation,
 }: StoredRun): readonly TimelineStep[] {
   const steps = new Map<string, TimelineStep>();
-  const unfinishedStatus =
-    summary.state === 'done' || summary.state === 'cancelled' ? 'abandoned' : 'waiting';
+  const hasEnded = summary.state === 'done' || summary.state === 'cancelled';
+  // A cancelled run still waits for its calls, its children and its undos.
+  const unfinishedStatus = (kind: string): TimelineStep['is'] =>
+    hasEnded || (cancellation !== undefined && ['step', 'sleep', 'until'].includes(kind))
+      ? 'abandoned'
+      : 'waiting';
   // Skip the history entries that are not steps. An entry without a name is a placeholder for the rest of a
   // truncated list.
   for (const { kind, name, nth = 1, is, atMs, value, dueMs, tookMs, tries } of entries.filter(
@@ -136,7 +140,7 @@ export function buildTimeline({
         steps.get(id)?.fromMs ?? (is === 'began' ? atMs : tookMs === undefined ? undefined : atMs - tookMs),
       tries,
     };
-    if (is === 'began') steps.set(id, { ...baseStep, is: unfinishedStatus, dueMs });
+    if (is === 'began') steps.set(id, { ...baseStep, is: unfinishedStatus(kind), dueMs });
     else
       steps.set(id, {
         ...baseStep,
@@ -154,9 +158,10 @@ export function buildTimeline({
   for (const [id, { tries, error, dueMs, limit, start, fault }] of Object.entries(waits)) {
     const [, kind = '', nth = 1, name = ''] = /^(\S+) (\d+) (.*)$/s.exec(id) ?? [];
     const isRunning = summary.state === 'running' && start?.process !== undefined;
-    const is = fault !== undefined ? faultStatus(kind) : isRunning ? 'running' : unfinishedStatus;
+    const is = fault !== undefined ? faultStatus(kind) : isRunning ? 'running' : unfinishedStatus(kind);
     steps.set(id, {
       title: stepTitle(kind, Number(nth), name),
+      fromMs: steps.get(id)?.fromMs,
       is,
       tries,
       error: fault ?? error,
@@ -164,10 +169,17 @@ export function buildTimeline({
       limit,
     });
   }
-  const orderedSteps = [...steps.values()];
+  const isUndo = ([id]: readonly [string, TimelineStep]): number => Number(id.startsWith('undo '));
+  const orderedSteps = [...steps].sort((a, b) => isUndo(a) - isUndo(b)).map(([, step]) => step);
   // If a running workflow has no running step on record, as between two steps, add a placeholder for that step.
   return summary.state === 'running' && !orderedSteps.some(({ is }) => is === 'running')
-    ? [...orderedSteps, { title: summary.step ?? 'the next step', is: 'running' }]
+    ? [
+        ...orderedSteps,
+        {
+          title: summary.step ?? (cancellation === undefined ? 'the next step' : 'the next undo'),
+          is: 'running',
+        },
+      ]
     : orderedSteps;
 }
 

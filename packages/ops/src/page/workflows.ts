@@ -6,7 +6,7 @@ import { numberColumn, type Panel, textColumn, sortBySeverity } from './panel.ts
 import { linkTo } from './route.ts';
 import type { Snapshot } from './snapshot.ts';
 import { sumOrZero } from './traffic.ts';
-import { formatCount, pluralize } from './format.ts';
+import { capitalize, formatCount, pluralize } from './format.ts';
 
 /** The states that a workflow run or a schedule can have before it finishes. */
 export const unfinishedStates = ['stuck', 'running', 'queued', 'waiting', 'sleeping', 'scheduled'] as const;
@@ -28,10 +28,7 @@ export function workflowPanel({ workflows = [] }: Snapshot): Panel {
     title: 'Workflows',
     summary:
       workflows.length === 0 ? 'No node hosts workflows' : pluralize(unfinishedCount, 'unfinished run'),
-    columns: [
-      textColumn('Workflow'),
-      ...unfinishedStates.map((state) => numberColumn(`${state[0]?.toUpperCase()}${state.slice(1)}`)),
-    ],
+    columns: [textColumn('Workflow'), ...unfinishedStates.map((state) => numberColumn(capitalize(state)))],
     rows: sortBySeverity(
       workflows.map(({ kind, runs }) => ({
         level: (runs['stuck'] ?? 0) > 0 ? 'warning' : undefined,
@@ -62,14 +59,14 @@ export function workflowFindings({ workflows = [] }: Snapshot): readonly Finding
   return limitFindings(findings, 'workflow', 'have stuck runs');
 }
 
-/**
- * Describes the status that a run returns after a retry or a cancellation. A cancelled run keeps running
- * while it undoes its steps.
- */
-export function describeRunStatus(answer: unknown): string {
-  const { state, cancelled } = Object(answer) as { readonly state?: string; readonly cancelled?: string };
-  if (state === 'new') return 'does not exist';
-  return cancelled !== undefined && state !== 'cancelled' && state !== 'stuck'
-    ? 'is being cancelled'
-    : `is ${state}`;
+/** Names the state in a run's status. A cancelled run keeps running, or gets stuck, while it undoes its steps. */
+export function describeRunState(status: unknown): string {
+  const { state, cancelled } = Object(status) as { readonly state: string; readonly cancelled?: unknown };
+  if (cancelled === undefined || state === 'cancelled') return state;
+  return state === 'stuck' ? 'stuck in undo' : 'being cancelled';
+}
+
+export function describeRunStatus(status: unknown): string {
+  const state = describeRunState(status);
+  return state === 'new' ? 'does not exist' : `is ${state}`;
 }

@@ -11,5 +11,13 @@ export function outlineRun(workflow: string, id: string, history: Readonly<Histo
     kind: child.workflow,
     id: resolveChildRun(child, { workflow, id, key: child.key }).id,
   }));
-  return { state, step, error: error && { name: error.name, message: error.message }, children };
+  const { cancellation } = history;
+  const isUndoing = cancellation !== undefined && cancellation.defersUndo !== true && state !== 'cancelled';
+  return {
+    state,
+    step,
+    error: error && { name: error.name, message: error.message },
+    children,
+    ...(isUndoing && { isUndoing }),
+  };
 }

@@ -34,6 +34,8 @@ export interface WorkFailure {
   /** The store of a dead letter, and its sender as `type/id`. */
   readonly store?: string | undefined;
   readonly sender?: string | undefined;
+  /** The start of a dead letter's payload, as JSON. It is hidden together with `error`. */
+  readonly payload?: string | undefined;
 }
 
 /** The argument of a {@link WorkScan}. @experimental */

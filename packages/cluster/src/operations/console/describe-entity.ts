@@ -4,9 +4,11 @@
 import type { StoredState } from '@actor/core/plugin';
 import type { StateFormat } from '../../entity-engine/persistence/state-format.ts';
 import type { HostedEntityType } from './hosted-entity-type.ts';
+import { invalidFieldError } from './outbox-messages.ts';
 import type { EntityDescription, ConsoleRequest } from './questions.ts';
 
 const queuedMessagesMax = 20;
+const runIdsMax = 100;
 const wholeStateMaxChars = 1_000_000;
 const briefStateMaxChars = 1_000;
 
@@ -34,6 +36,18 @@ export async function describeEntity(
   };
 }
 
+export async function listUndoingRuns(
+  hosted: HostedEntityType,
+  { ids }: ConsoleRequest<'undoingRuns'>,
+): Promise<readonly string[]> {
+  if (!Array.isArray(ids) || ids.length > runIdsMax || ids.some((id) => typeof id !== 'string'))
+    throw invalidFieldError('ids', `must be a list of at most ${runIdsMax} ids`);
+  const states = await Promise.all(
+    ids.map((id: string) => describeSavedState(hosted, id, briefStateMaxChars)),
+  );
+  return (ids as readonly string[]).filter((_, index) => states[index]?.run?.isUndoing === true);
+}
+
 async function describeSavedState(
   hosted: HostedEntityType,
   id: string,
@@ -49,7 +63,11 @@ async function describeSavedState(
   let state: unknown;
   const saved = filter.showState(() => (state = rebuildState(hosted, id, read)), maxChars);
   const run = state === undefined ? undefined : hosted.config.hooks?.outlineRun?.(state, id);
-  return { saved, version, ...(run && { run: filter.isUnredacted ? run : { state: run.state } }) };
+  return {
+    saved,
+    version,
+    ...(run && { run: filter.isUnredacted ? run : { state: run.state, isUndoing: run.isUndoing } }),
+  };
 }
 
 export type StoredEntity = StoredState & { readonly format: StateFormat };

@@ -73,6 +73,11 @@ export interface ConsoleQuestions {
     };
     readonly answer: EntityDescription;
   };
+  /** Returns those of up to 100 workflow runs that were cancelled, and have not finished undoing their steps. */
+  readonly undoingRuns: {
+    readonly question: { readonly kind: string; readonly ids: readonly string[] };
+    readonly answer: readonly string[];
+  };
   readonly history: {
     /**
      * Requests one page of an entity's history: the last
@@ -395,9 +400,8 @@ export interface ShownError {
  * @experimental
  */
 export type CallOutcome =
+  /** The handler has finished. The answer to a tell is undefined. */
   | { readonly kind: 'answered'; readonly answer: Shown }
-  /** The result of a tell: `accepted`, or the reason why the message was not accepted. */
-  | { readonly kind: 'sent'; readonly result: string }
   /** The first values of a stream. */
   | { readonly kind: 'streamed'; readonly values: readonly Shown[]; readonly isOver: boolean }
   | {

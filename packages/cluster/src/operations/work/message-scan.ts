@@ -15,6 +15,7 @@ import { parseEntityKey } from '../../entity-engine/persistence/entity-key.ts';
 
 /** One page reads one page each of this many receivers, and ends at the first that is full. */
 const receiversMax = 100;
+const previewMaxChars = 500;
 const readOptions = { limit: 500, maxBytes: pageMaxBytes };
 
 /** @param onDeleted - Called after messages of a receiver may have been deleted. */
@@ -60,12 +61,23 @@ export async function scanDeadLetters(
     const { sequence, id, sender, sentMs } = letter;
     const found = match(letter, subject);
     if (found === undefined) return [];
-    const { failure } = found.content as DeadLetterContent;
+    const { failure, payload } = found.content as DeadLetterContent;
     const error =
-      failure.reason === 'refused' ? `refused: ${failure.name}` : `${failure.code}: ${failure.message}`;
-    return { ...found.item, failure: { error, sinceMs: sentMs, key: `${sequence}.${id}`, store, sender } };
+      failure.reason === 'refused'
+        ? `refused: ${failure.name} ${Object.keys(failure.details ?? {}).length > 0 ? preview(failure.details) : ''}`.trim()
+        : `${failure.code}: ${failure.message}`;
+    const key = `${sequence}.${id}`;
+    return {
+      ...found.item,
+      failure: { error, sinceMs: sentMs, key, store, sender, payload: preview(payload) },
+    };
   });
   return { items, next: isPageFull(page, readOptions.limit) ? `${page.at(-1)?.sequence}` : undefined };
+}
+
+function preview(value: unknown): string | undefined {
+  const json = value === undefined ? undefined : JSON.stringify(value);
+  return json !== undefined && json.length > previewMaxChars ? `${json.slice(0, previewMaxChars)}…` : json;
 }
 
 function match({ receiver, content: bytes, sequence, id }: QueuedMessage, subject: string | undefined) {

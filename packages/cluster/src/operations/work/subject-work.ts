@@ -35,6 +35,8 @@ export interface WorkRequest extends Omit<WorkOptions, 'signal'> {
   readonly isFailed?: boolean | undefined;
   /** Lists only the failed work of this entity type. */
   readonly type?: string | undefined;
+  /** Lists only the dead letters among the failed work. */
+  readonly onlyDeadLetters?: boolean | undefined;
   /** The `next` field of the previous page. */
   readonly after?: string | undefined;
 }
@@ -116,7 +118,8 @@ export class SubjectWork {
     let progressMs = runtime.monotonicMs();
     try {
       for (const { key, nodeId, stage, name } of planScans(await this.#collectOffers(), exceptTypes, type)) {
-        if (key < cursor.key) continue;
+        if (key < cursor.key || (isFailed && request.onlyDeadLetters === true && stage !== 'messages'))
+          continue;
         if (key > cursor.key) Object.assign(cursor, { key, after: undefined });
         do {
           const scan = {

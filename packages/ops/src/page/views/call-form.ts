@@ -1,86 +1,28 @@
-// The form with which an operator sends a message to an entity or sets a reminder. Outside development, the
-// operator must first type the entity id once. Requests are never retried automatically.
+// The form with which an operator sends a message to an entity or sets a reminder. A call has a key if the entity
+// accepts one. The form keeps that key until it knows the handler's outcome, so sending the same call again is safe.
 
-import type { CallOutcome, ConsoleEntity } from '@actor/cluster';
+import type { CallOutcome } from '@actor/cluster';
 import { createElement } from '../elements.ts';
+import { type ConfirmedEntity, type EntityActions, note } from './entity-actions.ts';
+import { payloadForm } from './payload-form.ts';
+import { createRandomId, describeFailedChange, type EntityTypeInfo, mayHaveBeenApplied } from './session.ts';
+import { valueBlock } from './value.ts';
 import {
-  createBox,
+  button,
+  compactContent,
   type Content,
+  createBox,
   form,
   input,
   labelledField,
   mutedText,
-  compactContent,
   select,
-  formatTime,
 } from './widgets.ts';
-import { payloadForm } from './payload-form.ts';
-import { type EntityTypeInfo, RequestError, type ConsoleSession } from './session.ts';
-import { valueBlock } from './value.ts';
 
-/**
- * Sends the requests of an entity's view that have side effects, such as calls and reminder changes. The
- * operator must first confirm by typing the entity id.
- */
-export class EntityActions {
-  readonly session: ConsoleSession;
-  /** The confirmation field, which is hidden once the id is confirmed. */
-  readonly element: HTMLElement;
-  readonly #confirmInput = input();
-  readonly #entity: ConsoleEntity;
-  readonly #onActionFinished: () => void;
+type Method = EntityTypeInfo['messages'][number];
 
-  constructor(
-    session: ConsoleSession,
-    entity: ConsoleEntity,
-    { isDevelopment }: EntityTypeInfo,
-    onActed: () => void,
-  ) {
-    this.session = session;
-    this.#entity = entity;
-    this.#onActionFinished = onActed;
-    this.element = createBox(
-      'div',
-      'confirm',
-      labelledField(
-        'This is not a development cluster. To enable actions, type the entity id',
-        this.#confirmInput,
-      ),
-    );
-    this.element.hidden = isDevelopment;
-  }
-
-  /**
-   * Sends a request and shows its result in `output`. Further clicks on `source` are ignored while the
-   * request is in flight.
-   */
-  async sendAction(
-    source: Element,
-    output: Element,
-    send: (entity: ConsoleEntity & { readonly confirm: string }) => Promise<Content>,
-  ): Promise<void> {
-    if (source.ariaBusy === 'true') return;
-    const show = (...content: Content): void => output.replaceChildren(...compactContent(content));
-    if (!this.element.hidden && this.#confirmInput.value !== this.#entity.id) {
-      show(createBox('p', 'trouble', 'Nothing was sent. Type the entity id first.'));
-      return this.#confirmInput.focus();
-    }
-    this.element.hidden = true;
-    source.ariaBusy = 'true';
-    show(mutedText('Sending…'));
-    try {
-      show(...(await send({ ...this.#entity, confirm: this.#entity.id })));
-    } catch (error) {
-      const noResponseMessage =
-        'The node did not respond. The request may still have been applied. Check the entity before you send it again.';
-      show(createBox('p', 'trouble', error instanceof RequestError ? error.message : noResponseMessage));
-    }
-    source.ariaBusy = 'false';
-    this.#onActionFinished();
-  }
-}
-
-export const outcomeBox = (): HTMLElement => createElement('div', { class: 'outcome', role: 'status' });
+/** The errors with which the handler itself has ended. */
+const handlerErrorCodes = ['ACTOR_REFUSED', 'ACTOR_REMOTE'];
 
 const scheduleChoices = [
   'now',
@@ -89,7 +31,12 @@ const scheduleChoices = [
   'as a reminder, on a cron schedule',
 ];
 
-export function createCallForm(actions: EntityActions, { messages, hasStore }: EntityTypeInfo): Content {
+/** @param describeAbsence - Resolves with a warning if the entity is not known to exist. */
+export function createCallForm(
+  actions: EntityActions,
+  { messages, hasStore, isDurable }: EntityTypeInfo,
+  describeAbsence: () => Promise<Content | undefined>,
+): Content {
   if (messages.length === 0) return [mutedText('The protocol has no messages.')];
   const messageSelect = select(
     messages.map(({ name, kind, isView }) => `${name} (${isView === true ? 'view' : kind})`),
@@ -107,11 +54,7 @@ export function createCallForm(actions: EntityActions, { messages, hasStore }: E
     labelledField(text, times[index] as HTMLElement),
   );
   const nameField = labelledField('Reminder name', name);
-  const [payloadSlot, scheduleSlot, outcome] = [
-    createBox('div', ''),
-    createBox('div', 'fields'),
-    outcomeBox(),
-  ];
+  const [payloadSlot, scheduleSlot] = [createBox('div', ''), createBox('div', 'fields')];
   const submit = createElement('button', { class: 'primary' });
   const updateFields = (): void => {
     const index = scheduleSelect.selectedIndex - 1;
@@ -121,17 +64,23 @@ export function createCallForm(actions: EntityActions, { messages, hasStore }: E
     name.placeholder = messages[messageSelect.selectedIndex]?.name ?? '';
     submit.textContent = index < 0 ? 'Send' : 'Set reminder';
   };
+  const call = createCaller(actions, isDurable === true);
+  let mayCreate = false;
   const send = (): Promise<void> =>
-    actions.sendAction(submit, outcome, async (entity) => {
-      const message = messages[messageSelect.selectedIndex]?.name ?? '';
-      const question = { ...entity, message, payload: payloads[messageSelect.selectedIndex]?.read() };
-      const index = scheduleSelect.selectedIndex - 1;
-      if (index < 0) return renderOutcome(message, await actions.session.request('call', question));
+    actions.sendAction(submit, async (entity) => {
+      const method = messages[messageSelect.selectedIndex] as Method;
+      const payload = payloads[messageSelect.selectedIndex]?.read();
+      const [index, reminderName] = [scheduleSelect.selectedIndex - 1, name.value || method.name];
       const value = times[index]?.value ?? '';
-      const due =
+      const absence =
+        mayCreate || (method.isView === true && index < 0) ? undefined : await describeAbsence();
+      if (absence !== undefined) return [confirmCreation(absence, () => ((mayCreate = true), send()))];
+      if (index < 0) return call(entity, method, payload);
+      const time =
         [{ afterMs: Number(value) * 1_000 }, { at: new Date(value).getTime() }, { cron: value }][index] ?? {};
-      await actions.session.request('remind', { ...question, name: name.value || message, time: due });
-      return [createBox('p', 'fine', 'Reminder set.')];
+      const reminder = { message: method.name, payload, name: reminderName, time };
+      await actions.session.request('remind', { ...entity, ...reminder });
+      return [note('fine', `Set the reminder "${reminderName}".`)];
     });
   for (const control of [messageSelect, scheduleSelect]) control.addEventListener('change', updateFields);
   updateFields();
@@ -141,34 +90,73 @@ export function createCallForm(actions: EntityActions, { messages, hasStore }: E
     hasStore && labelledField('When', scheduleSelect),
     scheduleSlot,
   ];
-  return [form('fields', send, ...fields, submit), outcome];
+  return [form('fields', send, ...fields, submit)];
 }
 
-function renderOutcome(message: string, outcome: CallOutcome): Content {
-  const statusLine = (className: string, text: string): HTMLElement =>
-    createBox('p', className, `${formatTime(Date.now())}: "${message}" ${text}`);
+function confirmCreation(absence: Content, onConfirm: () => unknown): HTMLElement {
+  const warning = createBox('p', '', 'Nothing was sent yet. Sending may create this entity.');
+  return createBox('div', 'confirm fields', ...absence, warning, button('Create and send', onConfirm));
+}
+
+/** Returns a function that sends a call, and renders its outcome. */
+function createCaller(actions: EntityActions, isDurable: boolean) {
+  /** The keys of the calls whose outcome is unknown, by message and payload. */
+  const openKeys = new Map<string, string>();
+  return async (entity: ConfirmedEntity, method: Method, payload: unknown): Promise<Content> => {
+    const question = { ...entity, message: method.name, payload };
+    if (method.kind === 'stream' || (method.kind === 'ask' && !isDurable))
+      return renderOutcome(
+        method,
+        await actions.session.request('call', question),
+        'Check the entity before you send it again.',
+      );
+    const content = JSON.stringify(question);
+    const wasUnknown = openKeys.has(content);
+    const key = openKeys.get(content) ?? createRandomId();
+    const advice =
+      'To find out, send it again from this page, unchanged. It keeps its key, so it takes effect only once.';
+    try {
+      const outcome = await actions.session.request('reliableCall', { ...question, key });
+      const isOpen =
+        outcome.kind === 'failed' &&
+        !handlerErrorCodes.includes(outcome.code) &&
+        (outcome.mayHaveRun || wasUnknown);
+      if (isOpen) openKeys.set(content, key);
+      else openKeys.delete(content);
+      return renderOutcome(method, isOpen ? { ...outcome, mayHaveRun: true } : outcome, advice);
+    } catch (error) {
+      if (!mayHaveBeenApplied(error)) throw error;
+      openKeys.set(content, key);
+      return [note('trouble', `${describeFailedChange(error)} ${advice}`)];
+    }
+  };
+}
+
+/** @param advice - What to do if the handler may have run. */
+function renderOutcome({ name, kind }: Method, outcome: CallOutcome, advice: string): Content {
   switch (outcome.kind) {
     case 'answered':
-      return [statusLine('fine', 'returned a reply.'), valueBlock(outcome.answer)];
-    case 'sent':
-      return outcome.result === 'accepted'
-        ? [statusLine('fine', 'was sent. A tell has no reply.')]
-        : [statusLine('trouble', `was rejected: ${outcome.result}.`)];
-    case 'streamed':
-      return [
-        statusLine(
-          'fine',
-          outcome.isOver ? 'finished with these values.' : 'yielded these values, and was then closed.',
-        ),
-        valueBlock(outcome.values),
-      ];
-    case 'failed':
-      return [
-        statusLine(
-          'trouble',
-          `failed with ${outcome.code}${outcome.mayHaveRun ? ', but the handler may have run' : ''}. ${outcome.why}`,
-        ),
-        outcome.details !== undefined && valueBlock(outcome.details),
-      ];
+      return kind === 'tell'
+        ? [note('fine', `"${name}" was handled.`)]
+        : [note('fine', `"${name}" returned a reply.`), valueBlock(outcome.answer)];
+    case 'streamed': {
+      const text = outcome.isOver
+        ? 'finished with these values.'
+        : 'yielded these values, and was then closed.';
+      return [note('fine', `"${name}" ${text}`), valueBlock(outcome.values)];
+    }
+    case 'failed': {
+      const { code, why, details, mayHaveRun } = outcome;
+      if (code === 'ACTOR_REFUSED')
+        return [
+          note('trouble', `"${name}" was refused. ${why}`),
+          details !== undefined && valueBlock(details),
+        ];
+      const doubt =
+        mayHaveRun &&
+        !handlerErrorCodes.includes(code) &&
+        createBox('p', 'caveat', `The handler may have run. ${advice}`);
+      return [note('trouble', `"${name}" failed with ${code}. ${why}`), doubt];
+    }
   }
 }

@@ -1,19 +1,15 @@
 // Names the unfinished children of a workflow run, and the deeper runs that hold them up.
 
 import type { ConsoleEntity } from '@actor/cluster';
-import { pluralize } from '../format.ts';
-import { linkTo } from '../route.ts';
 import {
   type Descendant,
   type Descendants,
   describeDescendant,
   findDescendants,
 } from '../run-descendants.ts';
-import { createFold } from './fold.ts';
+import { renderFoldedList } from './fold.ts';
 import type { ConsoleSession } from './session.ts';
-import { Card, createBox, describeRequestError, link, mutedText } from './widgets.ts';
-
-const unfoldedRunsMax = 5;
+import { actorLink, Card, createBox, describeRequestError, mutedText } from './widgets.ts';
 
 /** Creates the card. It is hidden while the run has no unfinished children. */
 export function childrenCard(session: ConsoleSession, entity: ConsoleEntity): Card<Descendants> {
@@ -31,13 +27,8 @@ export function childrenCard(session: ConsoleSession, entity: ConsoleEntity): Ca
     );
   };
   const card: Card<Descendants> = new Card(session, 'Child runs', load, ({ runs, isComplete }) => {
-    const lines = runs.map(renderDescendant);
-    const rest = lines.splice(unfoldedRunsMax);
     return [
-      ...lines,
-      ...(rest.length > 0
-        ? createFold(pluralize(rest.length, 'more run'), createBox('div', '', ...rest))
-        : []),
+      renderFoldedList(runs, (run) => [renderDescendant(run)]),
       isComplete
         ? runs.length === 0 && mutedText('No child is in progress.')
         : mutedText('Not all descendants were read. The Workflows view lists the stuck runs.'),
@@ -52,7 +43,7 @@ function renderDescendant(run: Descendant): HTMLElement {
   return createBox(
     'p',
     state === 'stuck' ? 'caveat' : '',
-    link(linkTo({ view: 'entity', kind, id }), `${kind}/${id}`),
+    actorLink(`entity://${kind}/${id}`),
     ` ${describeDescendant(run)}`,
   );
 }

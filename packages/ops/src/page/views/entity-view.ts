@@ -1,6 +1,5 @@
-// The view of one entity: its status, state, history, collections, pending messages, reminders and errors, and a form to call it. In
-// development the view refreshes automatically. Elsewhere every read is audit-logged, so it refreshes only on
-// request.
+// The view of one entity: its status, state, history, collections, messages, reminders and errors, and a form to call it.
+// In development the view refreshes automatically. Elsewhere every read is audit-logged, so it only follows an unfinished run.
 
 import type { ConsoleEntity, EntityDescription } from '@actor/cluster';
 import { describeEntityStatus } from '../entity-status.ts';
@@ -9,13 +8,27 @@ import { linkTo } from '../route.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { isStoredRun } from '../timeline.ts';
 import { isWorkflow } from '../workflows.ts';
-import { formatCount, pluralize, formatDuration } from '../format.ts';
-import { createCallForm, EntityActions, outcomeBox } from './call-form.ts';
+import { formatCount, pluralize, formatDuration, revealSpaces } from '../format.ts';
+import type { BulkJobs } from './bulk-jobs.ts';
+import { createCallForm } from './call-form.ts';
 import { childrenCard } from './children-card.ts';
 import { collectionsCard } from './collections-card.ts';
+import { EntityActions, note } from './entity-actions.ts';
 import { errorList } from './errors-view.ts';
+import { deadLettersCard } from './failed-work-view.ts';
 import { historyCard } from './history-card.ts';
-import { createBox, button, Card, type Content, link, mutedText, formatTime, type View } from './widgets.ts';
+import {
+  createBox,
+  button,
+  Card,
+  cardsIn,
+  type Content,
+  idLink,
+  link,
+  mutedText,
+  type View,
+  viewElement,
+} from './widgets.ts';
 import { pendingMessagesCard } from './outbox-messages.ts';
 import { reminderList } from './reminders-view.ts';
 import { createRunControls, renderRun } from './run-card.ts';
@@ -23,66 +36,68 @@ import type { EntityTypeInfo, ConsoleSession } from './session.ts';
 import { messageLine, stateBlock } from './value.ts';
 
 /** An entity's description, plus how long its current handler has been running. */
-type EntityDetails = EntityDescription & { readonly forMs: number | undefined };
-type RefreshableCard = Pick<Card<unknown>, 'element' | 'refresh' | 'poll'>;
+type EntityDetails = EntityDescription & {
+  readonly forMs: number | undefined;
+  /** An id that looks like this one, if only that entity is known to exist. */
+  readonly nearId: string | undefined;
+};
+
+/** An unfinished run is read with every snapshot for a minute after it has changed, and then less often. */
+const [followCloselyMs, followIntervalMs] = [60_000, 10_000];
+
+const isKnownToExist = ({ saved, live }: EntityDescription, { hasStore, onlyId }: EntityTypeInfo): boolean =>
+  onlyId !== undefined || (hasStore ? 'state' in saved : live !== undefined);
 
 export class EntityView implements View {
   readonly element: HTMLElement;
   readonly #session: ConsoleSession;
+  readonly #jobs: BulkJobs;
   readonly #entity: ConsoleEntity;
-  readonly #rootCard: Card<EntityTypeInfo>;
-  readonly #updatedAtLabel = mutedText();
   #snapshot: Snapshot;
-  #cards: readonly RefreshableCard[] = [];
-  #historyCard: RefreshableCard | undefined;
-  #stateVersion: number | undefined;
+  #stateCard: Card<EntityDetails> | undefined;
+  #historyCard: Pick<Card<unknown>, 'element' | 'refresh'> | undefined;
+  #details: EntityDetails | undefined;
+  #readMs = 0;
+  #changedMs = 0;
   #isDevelopment = false;
 
-  constructor(session: ConsoleSession, entity: ConsoleEntity, snapshot: Snapshot) {
+  constructor(session: ConsoleSession, jobs: BulkJobs, entity: ConsoleEntity, snapshot: Snapshot) {
     const { kind, id } = entity;
     this.#session = session;
+    this.#jobs = jobs;
     this.#entity = entity;
     this.#snapshot = snapshot;
-    this.#rootCard = new Card(
+    const rootCard = new Card(
       session,
       '',
       () => session.request('kind', { kind }),
       (details) => this.#render(details),
     );
     const view = snapshot.workflows?.some((item) => item.kind === kind) === true ? 'workflows' : 'find';
-    const title = createBox('h2', '', link(linkTo({ view, kind }), kind), ` / ${id}`);
-    const refreshButton = button('Refresh', () => this.#refresh());
-    this.element = createBox(
-      'div',
-      'stack',
-      createBox('div', 'row', createBox('div', '', title, this.#updatedAtLabel), refreshButton),
-      this.#rootCard.element,
-    );
+    const title = createBox('h2', '', link(linkTo({ view, kind }), kind), ` / ${revealSpaces(id)}`);
+    this.element = viewElement(title, rootCard.element);
   }
 
   update(snapshot: Snapshot): void {
     this.#snapshot = snapshot;
-    // Also reload the description of the entity type, because its messages may have changed when the
-    // application restarted.
-    if (this.#isDevelopment || this.#rootCard.hasFailed) this.#rootCard.poll();
-    if (this.#isDevelopment) for (const card of this.#cards) card.poll();
+    if (this.#isDevelopment) return this.#pollAll();
+    const isUnfinished = !['done', 'cancelled'].includes(this.#details?.run?.state ?? 'done');
+    const isDue =
+      Date.now() < this.#changedMs + followCloselyMs || Date.now() > this.#readMs + followIntervalMs;
+    if (isUnfinished && isDue) this.#stateCard?.poll();
   }
 
-  #refresh(): void {
-    this.#stateVersion = undefined;
-    for (const card of [this.#historyCard, ...this.#cards]) void card?.refresh();
+  #pollAll(): void {
+    for (const card of cardsIn(this.element)) card.poll();
   }
 
   #render(kind: EntityTypeInfo): Content {
     const [session, entity] = [this.#session, this.#entity];
     this.#isDevelopment = kind.isDevelopment;
-    this.#cards = [];
     if (kind.shows === 'nothing')
       return [mutedText('The application hides these entities from the console with "inspect: false".')];
     const [mayRead, mayCall] = [kind.may.includes('read'), kind.may.includes('call')];
-    const entityActions = mayCall
-      ? new EntityActions(session, entity, kind, () => this.#refresh())
-      : undefined;
+    const entityActions = mayCall ? new EntityActions(session, entity, kind) : undefined;
     const isRun = isWorkflow(kind);
     const actions = isRun && entityActions !== undefined ? createRunControls(entityActions) : undefined;
     const renderDetails = (details: EntityDetails): Content => {
@@ -90,10 +105,7 @@ export class EntityView implements View {
         isRun && 'state' in details.saved && isStoredRun(details.saved.state)
           ? details.saved.state
           : undefined;
-      actions?.show(
-        run?.summary.state ?? (kind.shows === 'all' ? 'new' : undefined),
-        run?.summary.reusableStep,
-      );
+      actions?.show(details.run?.state ?? (kind.shows === 'all' ? 'new' : undefined), run);
       return run === undefined
         ? this.#renderState(details, kind)
         : [...renderRun(entity.kind, run), mutedText(describeEntityStatus(details))];
@@ -103,9 +115,10 @@ export class EntityView implements View {
     const state = new Card(
       session,
       isRun ? 'Workflow' : 'State',
-      () => this.#fetchDetails(isRun),
+      () => this.#fetchDetails(kind),
       renderDetails,
     );
+    this.#stateCard = state;
     // Don't show the reminders and events of a workflow run, because they are internal to the workflow
     // engine.
     const reminders =
@@ -122,13 +135,17 @@ export class EntityView implements View {
     const pending = mayRead ? this.#createPendingCard(entityActions) : undefined;
     const collections = mayRead && kind.hasStore && !isRun ? this.#createCollectionsCard() : undefined;
     const children = mayRead && isRun ? childrenCard(session, entity) : undefined;
-    this.#cards = [state, children, pending, collections, reminders, errors].filter(
-      (card) => card !== undefined,
-    );
-    const call = entityActions && createCallCard(entityActions, isRun ? withoutInternalMessages(kind) : kind);
+    const call =
+      entityActions &&
+      createCallCard(
+        createCallForm(entityActions, isRun ? withoutInternalMessages(kind) : kind, () =>
+          this.#describeAbsence(kind),
+        ),
+      );
     const leftColumn = createBox(
       'div',
       'stack',
+      mayRead && deadLettersCard(session, this.#jobs, entity),
       children?.element,
       state.element,
       collections?.element,
@@ -147,16 +164,57 @@ export class EntityView implements View {
     return [createBox('div', 'columns', leftColumn, rightColumn)];
   }
 
-  async #fetchDetails(isWhole: boolean): Promise<EntityDetails> {
+  async #describeAbsence(kind: EntityTypeInfo): Promise<Content | undefined> {
+    if (this.#details !== undefined && isKnownToExist(this.#details, kind)) return undefined;
+    const details = await this.#fetchDetails(kind).catch(() => undefined);
+    if (details !== undefined && isKnownToExist(details, kind)) return undefined;
+    const name = `${this.#entity.kind}/${revealSpaces(this.#entity.id)}`;
+    const text =
+      details === undefined
+        ? `The console can't check whether ${name} exists.`
+        : `The console has found no state of ${name}.`;
+    return [createBox('p', '', text, ...this.#offerNearId(details))];
+  }
+
+  async #fetchDetails(type: EntityTypeInfo): Promise<EntityDetails> {
     const { kind, id } = this.#entity;
-    const details = await this.#session.request('entity', { kind, id, isWhole });
-    if (details.version !== (this.#stateVersion ?? details.version)) void this.#historyCard?.refresh();
-    this.#stateVersion = details.version;
-    this.#updatedAtLabel.textContent = this.#isDevelopment
-      ? 'This page refreshes automatically.'
-      : `Last updated at ${formatTime(Date.now())}.`;
+    const found = await this.#session.request('entity', { kind, id, isWhole: isWorkflow(type) });
+    const nearId = isKnownToExist(found, type) ? undefined : await this.#findNearId(type);
     const runs = this.#snapshot.nodes?.flatMap(({ longRuns = [] }) => longRuns);
-    return { ...details, forMs: runs?.find(({ actor }) => actor === `entity://${kind}/${id}`)?.forMs };
+    const before = this.#details;
+    this.#details = {
+      ...found,
+      nearId,
+      forMs: runs?.find(({ actor }) => actor === `entity://${kind}/${id}`)?.forMs,
+    };
+    this.#readMs = Date.now();
+    if (found.version !== before?.version) this.#changedMs = this.#readMs;
+    if (before !== undefined && found.version !== before.version) {
+      void this.#historyCard?.refresh();
+      this.#pollAll();
+    }
+    return this.#details;
+  }
+
+  /** Looks for an entity whose id lacks this id's stray spaces, invisible characters or capitals. */
+  async #findNearId(type: EntityTypeInfo): Promise<string | undefined> {
+    const { kind, id } = this.#entity;
+    const cleaned = id
+      .replaceAll(/\p{Cf}/gu, '')
+      .replaceAll(/\s+/g, ' ')
+      .trim();
+    for (const other of new Set([cleaned, cleaned.toLowerCase()])) {
+      if (other === id || other === '') continue;
+      if (isKnownToExist(await this.#session.request('entity', { kind, id: other, isBrief: true }), type))
+        return other;
+    }
+    return undefined;
+  }
+
+  #offerNearId(details: EntityDetails | undefined): Content {
+    return details?.nearId === undefined
+      ? []
+      : [' Did you mean ', idLink(this.#entity.kind, details.nearId), '?'];
   }
 
   #renderState(details: EntityDetails, { shows, hasStore }: EntityTypeInfo): Content {
@@ -164,6 +222,7 @@ export class EntityView implements View {
     const isSaved = JSON.stringify(live) === JSON.stringify(saved);
     const hiddenCount = waiting - next.length;
     return [
+      details.nearId !== undefined && createBox('p', 'caveat', ...this.#offerNearId(details)),
       createBox('p', details.status === 'unknown' ? 'caveat' : '', describeEntityStatus(details)),
       inHand &&
         createBox(
@@ -189,44 +248,41 @@ export class EntityView implements View {
     ];
   }
 
-  #createPendingCard(entityActions: EntityActions | undefined): RefreshableCard {
+  #createPendingCard(entityActions: EntityActions | undefined): { readonly element: HTMLElement } {
     const listStores = (): readonly string[] =>
       listBacklogs(this.#snapshot).flatMap(({ kind, store }) => (kind === this.#entity.kind ? store : []));
     return pendingMessagesCard(this.#session, this.#entity, entityActions, listStores);
   }
 
   /** Returns undefined if no node has a store that can hold collections. */
-  #createCollectionsCard(): RefreshableCard | undefined {
+  #createCollectionsCard(): { readonly element: HTMLElement } | undefined {
     const hasOutbox = this.#snapshot.nodes?.some(({ outbox }) => outbox !== undefined) === true;
     return hasOutbox ? collectionsCard(this.#session, this.#entity) : undefined;
   }
 
-  #createRemindersCard(entityActions: EntityActions | undefined): RefreshableCard {
-    const outcome = outcomeBox();
+  #createRemindersCard(entityActions: EntityActions | undefined): { readonly element: HTMLElement } {
     const createDeleteButton = (name: string, entityActions: EntityActions): HTMLElement => {
       const deleteButton = button('Delete', () =>
-        entityActions.sendAction(deleteButton, outcome, async (entity) => {
+        entityActions.sendAction(deleteButton, async (entity) => {
           await this.#session.request('forget', { ...entity, name });
-          return [createBox('p', 'fine', `Deleted the reminder "${name}".`)];
+          return [note('fine', `The reminder "${name}" is gone.`)];
         }),
       );
       deleteButton.setAttribute('aria-label', `Delete ${name}`);
       return deleteButton;
     };
     const fetchReminders = () => this.#session.request('reminders', this.#entity);
-    const card = new Card(this.#session, 'Reminders', fetchReminders, (details) =>
+    return new Card(this.#session, 'Reminders', fetchReminders, (details) =>
       reminderList(
         details,
         ({ name }) => entityActions !== undefined && createDeleteButton(name, entityActions),
       ),
     );
-    card.element.append(outcome);
-    return card;
   }
 }
 
-function createCallCard(actions: EntityActions, kind: EntityTypeInfo): HTMLElement {
-  const card = createBox('section', 'card', createBox('h3', '', 'Call'), ...createCallForm(actions, kind));
+function createCallCard(content: Content): HTMLElement {
+  const card = createBox('section', 'card', createBox('h3', '', 'Call'), ...content);
   card.setAttribute('aria-label', 'Call');
   return card;
 }

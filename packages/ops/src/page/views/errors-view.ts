@@ -6,12 +6,12 @@ import { groupBy } from '../group-by.ts';
 import {
   actorLink,
   createBox,
-  button,
   Card,
   type Content,
   mutedText,
   formatTime,
   type View,
+  viewElement,
 } from './widgets.ts';
 import type { ConsoleSession } from './session.ts';
 
@@ -24,13 +24,7 @@ export function errorsView(session: ConsoleSession): View {
     () => session.request('errors', {}),
     (answer) => errorList(answer, 'card'),
   );
-  const header = createBox(
-    'div',
-    'row',
-    createBox('h2', '', 'Errors'),
-    button('Refresh', () => card.refresh()),
-  );
-  return { element: createBox('div', 'stack', header, card.element) };
+  return { element: viewElement(createBox('h2', '', 'Errors'), card.element) };
 }
 
 export function errorList(

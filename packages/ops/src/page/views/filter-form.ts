@@ -1,19 +1,18 @@
-// The form that filters a list of workflow runs or dead letters, and the line that counts the matches. The filter is
+// The form that filters a list of workflow runs or of failed work. The filter is
 // stored in the URL with absolute times, so a link selects the same items in every time zone.
 
 import { createElement } from '../elements.ts';
 import { type FailureFilter, toIsoTime } from '../failure-filter.ts';
-import { pluralize } from '../format.ts';
-import { type ConsoleRoute, linkTo } from '../route.ts';
-import type { ConsoleSession } from './session.ts';
-import { Card, form, input, labelledField, mutedText } from './widgets.ts';
+import type { ConsoleRoute } from '../route.ts';
+import { form, input, labelledField, navigate } from './widgets.ts';
 
 const textLabels = {
   startedBy: 'Started by',
   label: 'Label',
   step: 'Step',
-  receiverType: 'Receiver type',
-  message: 'Message name',
+  kind: 'Entity type',
+  message: 'Message or reminder',
+  exceptTypes: 'Retired types',
   error: 'Error contains',
 } as const;
 
@@ -29,11 +28,9 @@ export function createFilterForm(
   const texts = textNames.map((name) => [name, input({ type: 'search', value: route[name] ?? '' })] as const);
   const [since, before] = [createTimeInput(sinceMs), createTimeInput(beforeMs)];
   const submit = (): void => {
-    location.hash = linkTo({
+    navigate({
       ...route,
-      ...Object.fromEntries(
-        texts.map(([name, { value }]) => [name, value.trim() === '' ? undefined : value]),
-      ),
+      ...Object.fromEntries(texts.map(([name, { value }]) => [name, value.trim() || undefined])),
       since: since.read(),
       before: before.read(),
       query: undefined,
@@ -55,25 +52,3 @@ function createTimeInput(ms: number | undefined) {
   if (ms !== undefined) field.valueAsNumber = ms - new Date(ms).getTimezoneOffset() * 60_000;
   return { field, read: () => (field.value === '' ? undefined : toIsoTime(Date.parse(field.value))) };
 }
-
-export interface MatchCount {
-  readonly count: number;
-  /** Set if the list was too long to read to its end. */
-  readonly caveat: string | undefined;
-}
-
-/** Creates the line that says how many items match, on all pages. It stays empty if `load` returns undefined. */
-export const createMatchCount = (
-  session: ConsoleSession,
-  noun: string,
-  load: () => Promise<MatchCount | undefined>,
-): Card<MatchCount | null> =>
-  new Card(
-    session,
-    '',
-    async () => (await load()) ?? null,
-    (matches) => [
-      matches !== null &&
-        mutedText(`${pluralize(matches.count, `matching ${noun}`)}. ${matches.caveat ?? ''}`),
-    ],
-  );

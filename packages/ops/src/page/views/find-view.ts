@@ -6,21 +6,24 @@ import { createElement } from '../elements.ts';
 import { isInternalType } from '../internal-types.ts';
 import { linkTo, type ConsoleRoute } from '../route.ts';
 import { buildSearchQueries, type FieldInput } from './search-queries.ts';
-import { formatCount } from '../format.ts';
+import { formatCount, revealSpaces } from '../format.ts';
 import {
   createBox,
   Card,
   type Content,
   form,
+  idLink,
   input,
   labelledField,
   link,
   mutedText,
+  navigate,
   compactContent,
   select,
   table,
   formatTime,
   type View,
+  viewElement,
 } from './widgets.ts';
 import type { ConsoleSession } from './session.ts';
 import { inlineValue } from './value.ts';
@@ -53,7 +56,7 @@ export function createEntitySearchView(
   if (kind === undefined) return { element: mutedText('No node hosts entities.') };
   const search = parseSearch(route.query);
   const id = input({ required: '' });
-  const openEntity = (): string => (location.hash = linkTo({ view: 'entity', kind, id: id.value }));
+  const openEntity = (): void => navigate({ view: 'entity', kind, id: id.value });
   const idForm = form(
     'inline',
     openEntity,
@@ -66,23 +69,14 @@ export function createEntitySearchView(
     if (shows !== 'nothing' && !hasStore) return "These entities have no store, so they can't be listed.";
     return runSearch(session, kind, search);
   };
-  const card = new Card(session, 'Stored entities', load, (result) =>
+  const render = (result: SearchResult | string): Content =>
     typeof result === 'string'
       ? [mutedText(result)]
-      : [createIndexSearchForm(kind, result.found, search), ...renderResults(kind, result, search)],
-  );
-  return {
-    element: createBox(
-      'div',
-      'stack',
-      entityTypeLinks({ view: 'find' }, kinds, kind),
-      createBox('section', 'card', idForm),
-      card.element,
-    ),
-    // Repeat the search only if it failed with a transient error, such as an index build or a node restart.
-    // Refreshing a successful search would shift the rows while the user reads them.
-    update: () => void (card.hasFailed && card.poll()),
-  };
+      : [createIndexSearchForm(kind, result.found, search), ...renderResults(kind, result, search)];
+  // A poll would shift the rows while the user reads them, and reset the form.
+  const card = new Card(session, 'Stored entities', load, render, { isPolled: false });
+  const types = entityTypeLinks({ view: 'find' }, kinds, kind);
+  return { element: viewElement(types, createBox('section', 'card', idForm), card.element) };
 }
 
 export function entityTypeLinks(route: ConsoleRoute, kinds: readonly string[], current: string): HTMLElement {
@@ -134,8 +128,8 @@ function renderResults(
   if (why !== undefined) return [createBox('p', 'trouble', why)];
   const names = [...new Set(items.flatMap(({ fields }) => Object.keys(fields)))];
   const rows = items.map(({ id, fields }) => [
-    link(linkTo({ view: 'entity', kind, id }), id === '' ? '""' : id),
-    ...names.map((name) => renderCell(fields[name])),
+    idLink(kind, id),
+    ...names.map((name) => renderCell(fields[name], revealSpaces)),
   ]);
   const linkToQuery = (one: FindQuery, text: string): HTMLElement =>
     link(
@@ -155,7 +149,7 @@ function renderResults(
       createBox(
         'p',
         'caveat',
-        'Other entities match with another type: ',
+        'Other entities match another reading of your input: ',
         linkToQuery(other, describe(other)),
       ),
     ),
@@ -164,10 +158,10 @@ function renderResults(
   ];
 }
 
-export function renderCell(value: unknown): Node | string {
+export function renderCell(value: unknown, showText: (text: string) => string = String): Node | string {
   const date: unknown = (value as { $date?: unknown } | null | undefined)?.$date;
   if (typeof date === 'string') return formatTime(Date.parse(date));
-  return typeof value === 'string' ? value : inlineValue(value ?? null);
+  return typeof value === 'string' ? showText(value) : inlineValue(value ?? null);
 }
 
 function createIndexSearchForm(
@@ -204,7 +198,7 @@ function createIndexSearchForm(
       ...one,
       descending: order.selectedIndex === 1,
     }));
-    location.hash = linkTo({
+    navigate({
       view: 'find',
       kind,
       query: JSON.stringify({ list, typed, query, alternatives }),

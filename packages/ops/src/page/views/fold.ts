@@ -1,7 +1,10 @@
 // A button that shows or hides a large part of a value. The style sheet hides the element after a closed fold.
 
 import { createElement } from '../elements.ts';
+import { formatCount } from '../format.ts';
 import { groupBy } from '../group-by.ts';
+
+const [unfoldedRowsMax, rowsMax] = [5, 1_000];
 
 export function createFold(summary: string, content: Node | string): readonly HTMLElement[] {
   const toggle = createElement(
@@ -11,6 +14,26 @@ export function createFold(summary: string, content: Node | string): readonly HT
   );
   toggle.addEventListener('click', () => toggle.setAttribute('aria-expanded', `${!isOpen(toggle)}`));
   return [toggle, createElement('span', {}, content)];
+}
+
+/** Renders the first items of a list, and folds the rest. */
+export function renderFoldedList<T>(
+  items: readonly T[],
+  render: (item: T) => readonly (Node | string | false | undefined)[],
+): HTMLElement {
+  const rows = items
+    .slice(0, rowsMax)
+    .map((item) =>
+      createElement('li', {}, ...render(item).filter((part) => part !== false && part !== undefined)),
+    );
+  if (items.length > rowsMax)
+    rows.push(createElement('li', {}, `and ${formatCount(items.length - rowsMax)} more`));
+  const rest = rows.splice(unfoldedRowsMax);
+  const fold =
+    rest.length > 0
+      ? createFold(`${formatCount(items.length - unfoldedRowsMax)} more`, createElement('ul', {}, ...rest))
+      : [];
+  return createElement('div', {}, createElement('ul', {}, ...rows), ...fold);
 }
 
 /** Replaces the children of `parent`, and reopens the folds that the user had opened. */

@@ -61,7 +61,7 @@ export function historyCard(session: ConsoleSession, entity: ConsoleEntity): Car
           ),
     ];
   };
-  return new Card(session, 'History', fetchHistory, (history) => {
+  const render = (history: EntityHistory): Content => {
     const { steps, since, caveat, after } = history;
     const sinceSaved =
       'since the full state was last saved. Earlier events are available only from a store with keepEvents.';
@@ -74,7 +74,9 @@ export function historyCard(session: ConsoleSession, entity: ConsoleEntity): Car
       since === 'saved' && mutedText(`Showing the events ${sinceSaved}`),
       ...renderPage(history),
     ];
-  });
+  };
+  // The entity's view refreshes the card when the state's version changes.
+  return new Card(session, 'History', fetchHistory, render, { isPolled: false });
 }
 
 function renderEvent({ number, name = 'event', atMs, event, changes, isCut }: HistoryStep): Content {

@@ -1,36 +1,13 @@
-// Renders outbox messages, and the card with those that wait for one entity.
+// The card with the outbox messages that wait for one entity.
 
 import type { ConsoleEntity, ShownOutboxMessage } from '@actor/cluster';
 import { pluralize } from '../format.ts';
-import { type EntityActions, outcomeBox } from './call-form.ts';
+import { type EntityActions, note } from './entity-actions.ts';
 import { PagedCard } from './paged-card.ts';
 import type { ConsoleSession } from './session.ts';
 import { messageLine } from './value.ts';
-import { actorLink, button, type Content, createBox, formatTime, mutedText } from './widgets.ts';
-
-export const messageNotFoundText = 'That message is no longer in the queue.';
-
-/** Links to a sender or a receiver, unless it is not an entity, like `$sql`. */
-const senderOrReceiverLink = (key: string): Node | string =>
-  key.startsWith('$') ? key : actorLink(`entity://${key}`);
-
-export const messageRow = (
-  { message, sender, receiver }: ShownOutboxMessage,
-  details: Content,
-  buttons: Content,
-): HTMLElement =>
-  createBox(
-    'div',
-    'step row',
-    createBox(
-      'div',
-      '',
-      createBox('p', '', message === undefined ? 'A hidden or unreadable message' : messageLine(message)),
-      createBox('p', '', 'From ', senderOrReceiverLink(sender), ' to ', senderOrReceiverLink(receiver)),
-      ...details,
-    ),
-    ...buttons,
-  );
+import { button, createBox, formatTime, mutedText } from './widgets.ts';
+import { entityLink } from './work-item.ts';
 
 /** A position in the messages of an entity, which may be in several stores. */
 interface PendingCursor {
@@ -54,7 +31,6 @@ export function pendingMessagesCard(
   actions: EntityActions | undefined,
   listStores: () => readonly string[],
 ): PagedCard<PendingCursor, PendingPage> {
-  const outcome = outcomeBox();
   const load = async (cursor: PendingCursor | undefined): Promise<PendingPage> => {
     const stores = listStores()
       .filter((store) => store >= (cursor?.store ?? ''))
@@ -74,31 +50,39 @@ export function pendingMessagesCard(
   };
   const retryButton = (store: string, messageId: string, entityActions: EntityActions): HTMLElement => {
     const retry = button('Retry now', () =>
-      entityActions.sendAction(retry, outcome, async (confirmed) => {
+      entityActions.sendAction(retry, async (confirmed) => {
         const wasFound = await session.request('retryMessage', { ...confirmed, store, messageId });
-        return [createBox('p', 'fine', wasFound ? 'The message is being retried.' : messageNotFoundText)];
+        return [
+          note(
+            '',
+            wasFound
+              ? 'Requested another attempt.'
+              : 'Nothing was changed: that message was no longer in the queue.',
+          ),
+        ];
       }),
     );
     return retry;
   };
   const renderMessage = (store: string, message: ShownOutboxMessage): HTMLElement => {
-    const { messageId, sentMs, attempts, dueMs } = message;
+    const { messageId, message: content, sender, sentMs, attempts, dueMs } = message;
     const nextAttempt = dueMs === undefined ? 'is due now' : `is at ${formatTime(dueMs)}`;
-    return messageRow(
-      message,
-      [
-        mutedText(`Sent at ${formatTime(sentMs)}`),
-        attempts > 0 &&
-          createBox(
-            'p',
-            'trouble',
-            `Failed ${pluralize(attempts, 'time')}. The next attempt ${nextAttempt}.`,
-          ),
-      ],
-      [dueMs !== undefined && actions !== undefined && retryButton(store, messageId, actions)],
+    const text = createBox(
+      'div',
+      '',
+      createBox('p', '', content === undefined ? 'A hidden or unreadable message' : messageLine(content)),
+      mutedText('Sent by ', entityLink(sender), ` at ${formatTime(sentMs)}`),
+      attempts > 0 &&
+        createBox('p', 'trouble', `Failed ${pluralize(attempts, 'time')}. The next attempt ${nextAttempt}.`),
+    );
+    return createBox(
+      'div',
+      'step row',
+      text,
+      dueMs !== undefined && actions !== undefined && retryButton(store, messageId, actions),
     );
   };
-  const card = new PagedCard(
+  return new PagedCard(
     session,
     'Pending outbox messages',
     load,
@@ -108,6 +92,4 @@ export function pendingMessagesCard(
     ],
     ({ messages }) => messages.length === 0,
   );
-  card.element.append(outcome);
-  return card;
 }

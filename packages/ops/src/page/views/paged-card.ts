@@ -9,7 +9,7 @@ export class PagedCard<Cursor, Page extends { readonly next?: Cursor | undefined
   /** The cursors that led to the current page. Empty on the first page. */
   #cursors: readonly Cursor[] = [];
 
-  /** @param isEmpty - If it is given, the card stays hidden until a page is not empty or a request fails. */
+  /** @param isEmpty - If it is given, the card is hidden while its first page is empty. */
   constructor(
     session: ConsoleSession,
     title: string,
@@ -21,7 +21,7 @@ export class PagedCard<Cursor, Page extends { readonly next?: Cursor | undefined
       const cursors = this.#cursors;
       try {
         const page = await load(cursors.at(-1));
-        if (isEmpty?.(page) === false) this.element.hidden = false;
+        this.element.hidden = cursors.length === 0 && isEmpty?.(page) === true;
         return { page, depth: cursors.length };
       } catch (error) {
         this.element.hidden = false;
@@ -32,7 +32,7 @@ export class PagedCard<Cursor, Page extends { readonly next?: Cursor | undefined
       const { next } = page;
       const turnTo = (cursors: readonly Cursor[]): Promise<void> => {
         this.#cursors = cursors;
-        return this.refresh();
+        return this.#card.refresh();
       };
       const buttons = [
         depth > 0 &&
@@ -46,16 +46,8 @@ export class PagedCard<Cursor, Page extends { readonly next?: Cursor | undefined
     this.element.hidden = isEmpty !== undefined;
   }
 
-  refresh(): Promise<void> {
-    return this.#card.refresh();
-  }
-
-  poll(): void {
-    this.#card.poll();
-  }
-
   showFirstPage(): Promise<void> {
     this.#cursors = [];
-    return this.refresh();
+    return this.#card.refresh();
   }
 }

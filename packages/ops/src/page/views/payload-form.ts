@@ -4,6 +4,7 @@
 
 import { createElement } from '../elements.ts';
 import { createBox, button, input, labelledField, select } from './widgets.ts';
+import { parsePrintedValue } from './printed-value.ts';
 import { RequestError } from './session.ts';
 
 interface Schema {
@@ -27,7 +28,7 @@ export interface PayloadField {
 }
 
 export function payloadForm(schema: Schema | undefined): PayloadField {
-  const fields = createField(schema ?? {}, 'Payload', true, true);
+  const fields = createField(schema ?? {}, 'Payload', 'root');
   if (fields.element.querySelector('input, select') === null) return fields;
   let current = fields;
   const editAsJsonButton = button('Edit as JSON', () => {
@@ -46,21 +47,26 @@ export function payloadForm(schema: Schema | undefined): PayloadField {
   return { element: all, read: () => current.read() };
 }
 
-function createField(schema: Schema, name: string, isRequired: boolean, isRoot = false): PayloadField {
+/** A field is `nested` if it is required, but only within an optional object. */
+type Presence = 'root' | 'required' | 'nested' | 'optional';
+
+function createField(schema: Schema, name: string, presence: Presence): PayloadField {
+  const isRequired = presence !== 'optional';
+  const mayBeBlank = presence === 'optional' || presence === 'nested';
   const { type, tag, properties, description } = schema;
   const title = `${name}${isRequired ? '' : ' (optional)'}${description === undefined ? '' : `: ${description}`}`;
   const choices =
     schema.enum ?? ('const' in schema ? [schema.const] : type === 'boolean' ? [false, true] : undefined);
   if (choices !== undefined) {
-    const all = isRequired ? choices : [undefined, ...choices];
+    const all = mayBeBlank ? [undefined, ...choices] : choices;
     const choiceSelect = select(
       all.map((item) => (typeof item === 'string' ? item : (JSON.stringify(item) ?? ''))),
     );
-    if (isRequired) choiceSelect.selectedIndex = Math.max(0, all.indexOf(schema.default));
+    if (!mayBeBlank) choiceSelect.selectedIndex = Math.max(0, all.indexOf(schema.default));
     return { element: labelledField(title, choiceSelect), read: () => all[choiceSelect.selectedIndex] };
   }
   if (type === 'object' && properties !== undefined)
-    return createObjectField(schema, isRoot ? undefined : title, isRequired);
+    return createObjectField(schema, presence === 'root' ? undefined : title, presence);
   if (type !== 'string' && type !== 'number' && type !== 'integer') return createJsonField(title);
   const kind = tag === '$date' ? 'datetime-local' : type === 'string' ? 'text' : 'number';
   const field = input({ type: kind, step: kind === 'number' ? 'any' : '1' });
@@ -69,7 +75,10 @@ function createField(schema: Schema, name: string, isRequired: boolean, isRoot =
     const { value } = field;
     if (value === '')
       return isRequired && kind === 'text' && tag === undefined && !('default' in schema) ? '' : undefined;
-    if (tag !== undefined) return { [tag]: tag === '$date' ? new Date(value).toISOString() : value };
+    if (tag !== undefined)
+      return {
+        [tag]: tag === '$date' ? new Date(value).toISOString() : value.trim().replace(/(?<=\d)n$/, ''),
+      };
     return kind === 'number' ? Number(value) : value;
   };
   return { element: labelledField(title, field), read };
@@ -78,10 +87,11 @@ function createField(schema: Schema, name: string, isRequired: boolean, isRoot =
 function createObjectField(
   { properties = {}, required = [] }: Schema,
   title: string | undefined,
-  isRequired: boolean,
+  presence: Presence,
 ): PayloadField {
+  const ofRequired = presence === 'optional' || presence === 'nested' ? 'nested' : 'required';
   const fields = Object.entries(properties).map(
-    ([key, item]) => [key, createField(item, key, required.includes(key))] as const,
+    ([key, item]) => [key, createField(item, key, required.includes(key) ? ofRequired : 'optional')] as const,
   );
   const all = createBox(
     title === undefined ? 'div' : 'fieldset',
@@ -89,12 +99,17 @@ function createObjectField(
     title && createBox('legend', '', title),
     ...fields.map(([, item]) => item.element),
   );
-  let isTouched = isRequired;
-  all.addEventListener('input', () => (isTouched = true));
-  return {
-    element: all,
-    read: () => (isTouched ? Object.fromEntries(fields.map(([key, item]) => [key, item.read()])) : undefined),
-  };
+  // The first choice of a select in an optional object is the blank one.
+  const isBlank = (): boolean =>
+    [...all.querySelectorAll<HTMLInputElement | HTMLSelectElement>('input, select, textarea')].every(
+      (control) =>
+        control instanceof HTMLSelectElement ? control.selectedIndex === 0 : control.value === '',
+    );
+  const read = (): unknown =>
+    presence === 'optional' && isBlank()
+      ? undefined
+      : Object.fromEntries(fields.map(([key, item]) => [key, item.read()]));
+  return { element: all, read };
 }
 
 function createJsonField(title: string, value?: unknown): PayloadField {
@@ -107,7 +122,7 @@ function createJsonField(title: string, value?: unknown): PayloadField {
   );
   const read = (): unknown => {
     try {
-      return area.value.trim() === '' ? undefined : JSON.parse(area.value);
+      return area.value.trim() === '' ? undefined : parsePrintedValue(area.value);
     } catch {
       throw new RequestError(`${title} is not valid JSON. Strings need "quotes".`);
     }

@@ -1,9 +1,17 @@
 // Renders the reminders of one entity, or of all entities of one type.
 
 import type { ConsoleQuestions, ShownReminder } from '@actor/cluster';
-import { linkTo } from '../route.ts';
 import { pluralize } from '../format.ts';
-import { createBox, Card, type Content, link, mutedText, formatTime, type View } from './widgets.ts';
+import {
+  actorLink,
+  createBox,
+  Card,
+  type Content,
+  mutedText,
+  formatTime,
+  type View,
+  viewElement,
+} from './widgets.ts';
 import type { ConsoleSession } from './session.ts';
 import { messageLine } from './value.ts';
 
@@ -13,7 +21,7 @@ import { messageLine } from './value.ts';
  */
 export function reminderList(
   { reminders, isCut }: ConsoleQuestions['reminders']['answer'],
-  renderExtra: (reminder: ShownReminder) => Node | false,
+  renderExtra: (reminder: ShownReminder) => Node | string | false,
 ): Content {
   const items = reminders.map((reminder) => {
     const { name, message, dueMs, cron, timezone = 'UTC', failures, failure } = reminder;
@@ -59,7 +67,7 @@ export function remindersView(session: ConsoleSession, kind: string): View {
     session,
     'Failed and upcoming reminders',
     () => session.request('reminders', { kind }),
-    (answer) => reminderList(answer, ({ id }) => link(linkTo({ view: 'entity', kind, id }), `${kind}/${id}`)),
+    (answer) => reminderList(answer, ({ id }) => actorLink(`entity://${kind}/${id}`)),
   );
-  return { element: createBox('div', 'stack', createBox('h2', '', `Reminders of ${kind}`), card.element) };
+  return { element: viewElement(createBox('h2', '', `Reminders of ${kind}`), card.element) };
 }

@@ -11,7 +11,8 @@ import {
 } from '../run-actions.ts';
 import { parseStoredValue, type StoredRun, buildTimeline, type TimelineStep } from '../timeline.ts';
 import { pluralize, formatDuration } from '../format.ts';
-import { type EntityActions, outcomeBox } from './call-form.ts';
+import { describeRunState } from '../workflows.ts';
+import { type EntityActions, note } from './entity-actions.ts';
 import {
   createBox,
   button,
@@ -43,7 +44,7 @@ export function renderRun(kind: string, run: StoredRun): Content {
     createBox(
       'p',
       state === 'stuck' ? 'caveat' : '',
-      createBox('strong', '', state),
+      createBox('strong', '', describeRunState({ state, cancelled: cancellation?.why })),
       `${stepSuffix}, since ${formatTime(sinceMs)}`,
     ),
     (state === 'stuck' || state === 'cancelled') &&
@@ -54,7 +55,11 @@ export function renderRun(kind: string, run: StoredRun): Content {
     // If a final failure cancelled the run, its message is the reason, and is already shown.
     cancellation !== undefined &&
       (state !== 'cancelled' || cancellation.why !== error?.message) &&
-      createBox('p', '', `Cancelled: ${cancellation.why}`),
+      createBox(
+        'p',
+        '',
+        `${state === 'cancelled' ? 'Cancelled' : 'Reason for cancelling'}: ${cancellation.why}`,
+      ),
     startedBy !== undefined &&
       createBox('p', '', 'Started by ', link(linkTo({ view: 'workflows', kind, startedBy }), startedBy)),
     label !== undefined &&
@@ -116,28 +121,29 @@ function renderStep(
       ' ',
       createBox('span', 'muted', ...facts),
     ),
-    createBox('div', 'bar', bar),
+    // A step that has stopped without an outcome has no time.
+    (toMs !== undefined || is === 'running' || is === 'waiting') && createBox('div', 'bar', bar),
     error && createBox('p', 'trouble', `${error.name}: ${error.message}`),
     value !== undefined && createBox('p', '', ...renderValue('', value)),
   );
 }
 
 /**
- * Creates the Retry and Cancel controls of a workflow run. Call `show` with the run's state to hide the
- * controls that would have no effect. Pass undefined if the state is unknown because the workflow's `inspect`
- * option redacts it.
+ * Creates the Retry and Cancel controls of a workflow run. `show` hides those that would have no effect on
+ * the run. Its state is undefined if the workflow's `inspect` option redacts it.
  */
 export function createRunControls(operator: EntityActions): {
   readonly element: HTMLElement;
-  show(state: string | undefined, reusableStep?: string): void;
+  show(state: string | undefined, run: StoredRun | undefined): void;
 } {
-  const outcome = outcomeBox();
   const reasonInput = input({ required: '' });
   const send = (source: Element, action: RunAction): Promise<void> =>
-    operator.sendAction(source, outcome, async (entity) => {
+    operator.sendAction(source, async (entity) => {
       const result = await applyRunAction(operator.session.sendRunMessage, entity, action);
-      if (result.is !== 'unconfirmed')
-        return [createBox('p', result.is === 'failed' ? 'trouble' : 'fine', describeResult(result))];
+      // The outcome of a stored request comes later, and the run's card shows it.
+      if (result.is === 'applied')
+        return [note('', `Requested ${action.name === 'retry' ? 'a retry' : 'the cancellation'}.`)];
+      if (result.is !== 'unconfirmed') return [note('trouble', describeResult(result))];
       const reuse = action.name === 'retry' ? action.reuse : undefined;
       const retryAnywayButton = button('Retry anyway', () => send(source, { ...confirmedRetry, reuse }));
       return [
@@ -166,6 +172,12 @@ export function createRunControls(operator: EntityActions): {
     submit,
   );
   const nothingToDoNote = mutedText('This run has nothing to retry or cancel.');
+  const undoNote = mutedText(
+    'A retry repeats the undo. To give it up, discard the run in ',
+    link(linkTo({ view: 'failed', work: 'run' }), 'Failed work'),
+    '.',
+  );
+  for (const control of [retry, cancel, nothingToDoNote, undoNote]) control.hidden = true;
   return {
     element: createElement(
       'section',
@@ -175,15 +187,18 @@ export function createRunControls(operator: EntityActions): {
       reuseButton,
       cancel,
       nothingToDoNote,
-      outcome,
+      undoNote,
     ),
-    show(state, reusableStep) {
+    show(state, run) {
+      const reusableStep = run?.summary.reusableStep;
+      const isUndoing = run?.cancellation !== undefined && run.cancellation.defersUndo !== true;
       shownStep = reusableStep;
       reuseButton.textContent = reusableStep === undefined ? '' : `Reuse "${reusableStep}" and retry`;
       reuseButton.hidden = reusableStep === undefined;
       retry.hidden = (state ?? 'stuck') !== 'stuck';
-      cancel.hidden = ['new', 'done', 'cancelled'].includes(state ?? '');
-      nothingToDoNote.hidden = !cancel.hidden;
+      cancel.hidden = isUndoing || ['new', 'done', 'cancelled'].includes(state ?? '');
+      nothingToDoNote.hidden = !cancel.hidden || !retry.hidden;
+      undoNote.hidden = !isUndoing || retry.hidden;
     },
   };
 }

@@ -18,7 +18,7 @@ interface Reading {
 
 /**
  * Returns one query for each way to read the inputs, or an error message if the index can't serve any of them.
- * An index has at most four fields and an input at most two readings, so there are at most 16 queries.
+ * An index has at most four fields and an input at most three readings, so there are at most 81 queries.
  */
 export function buildSearchQueries(
   list: readonly string[],
@@ -52,25 +52,41 @@ function toQuery(list: readonly string[], readings: ReadonlyMap<string, Reading>
 function readingsOf(input: FieldInput): readonly Reading[] {
   const [text = ''] = input;
   const exactly = (condition: unknown): Reading => ({ condition, isRange: false });
-  const range = parseRange(input.length === 2 ? input : text.split('..'));
+  const trimmed = text.trim();
+  const range = input.length === 2 ? parseRange(input, false) : parseRange(trimmed.split('..'), true);
   if (input.length === 2 && range !== undefined) return [range];
-  const value = parseValue(text);
+  const value = parseValue(trimmed);
   if (typeof value === 'string') return [exactly(value)];
   const other = value === undefined ? range : exactly(value);
-  return other === undefined ? [exactly(text)] : [other, exactly(text)];
+  // A pasted text often has a stray space.
+  const texts = [...new Set([text, trimmed])].map(exactly);
+  return other === undefined ? texts : [other, ...texts];
 }
 
 /** Parses a range of numbers or of dates. One of its bounds may be empty. */
-function parseRange(bounds: readonly string[]): Reading | undefined {
+function parseRange(bounds: readonly string[], includesEnd: boolean): Reading | undefined {
   const given = bounds.filter((text) => text !== '');
   if (bounds.length !== 2 || given.length === 0) return undefined;
   const parse = [parseNumber, parseDate].find((one) => given.every((text) => one(text) !== undefined));
   if (parse === undefined) return undefined;
-  const [from, before] = bounds.map((text) => parse(text));
+  const [from, end] = bounds.map((text) => parse(text));
+  const before = includesEnd && end !== undefined ? valueAfter(end, bounds[1] ?? '') : end;
   return {
     condition: { ...(from !== undefined && { from }), ...(before !== undefined && { before }) },
     isRange: true,
   };
+}
+
+/** Returns the first value after a range's end, because an index excludes the end. A day ends at midnight. */
+function valueAfter(end: number | { readonly $date: string }, text: string): typeof end {
+  if (typeof end === 'number') {
+    const bits = new BigInt64Array(Float64Array.of(end || 0).buffer);
+    return new Float64Array(bits.map((value) => value + (end < 0 ? -1n : 1n)).buffer)[0] ?? end;
+  }
+  const date = new Date(end.$date);
+  if (text.includes('T')) date.setTime(date.getTime() + 1);
+  else date.setDate(date.getDate() + 1);
+  return { $date: date.toISOString() };
 }
 
 /** Parses a number, a date, a boolean, null or a quoted string. Returns undefined for any other text. */

@@ -1,5 +1,5 @@
 // Holds this tab's token, and sends console requests with it. The token is kept in `sessionStorage`, so it is
-// discarded when the tab closes. A new tab gets the token from other open tabs of the same endpoint.
+// discarded when the tab closes. All tabs of an endpoint share the latest sign-in or sign-out.
 
 import type { ConsoleQuestions, KindDescription } from '@actor/cluster';
 import type { SendRunMessage } from '../run-actions.ts';
@@ -28,35 +28,78 @@ export class RequestError extends Error {
   status = 400;
 }
 
+export const createRandomId = (): string => crypto.getRandomValues(new Uint32Array(4)).join('-');
+
+/** Returns false only if the node has rejected the request before it could have an effect. */
+export const mayHaveBeenApplied = (error: unknown): boolean =>
+  !(error instanceof RequestError) || error.status === 409 || error.status >= 500;
+
+export const describeFailedChange = (error: unknown): string =>
+  error instanceof RequestError
+    ? error.message
+    : 'The node did not respond. The request may still have been applied.';
+
+/** A new tab asks for the token, and the others offer theirs. A sign-in replaces the token of every tab. */
+type TabMessage =
+  | { readonly is: 'question' | 'sign-out' }
+  | { readonly is: 'offer' | 'sign-in'; readonly token: string };
+
 export class ConsoleSession {
   /** Called when a new token is set. */
   readonly onToken: () => void;
   /** Called when the user asks to enter a token. */
   readonly onSignIn: () => void;
+  /** Called when this tab may have changed something in the cluster. */
+  readonly onChange: () => void;
   readonly findRuns: FindRuns = (question) => this.request('find', question);
   readonly sendRunMessage: SendRunMessage = (question) => this.request('call', question);
   readonly #tabChannel = new BroadcastChannel(tokenStorageKey);
 
-  constructor({ onToken, onSignIn }: Pick<ConsoleSession, 'onToken' | 'onSignIn'>) {
+  constructor({ onToken, onSignIn, onChange }: Pick<ConsoleSession, 'onToken' | 'onSignIn' | 'onChange'>) {
     this.onToken = onToken;
     this.onSignIn = onSignIn;
-    this.#tabChannel.addEventListener('message', ({ data }: MessageEvent<string | null>) => {
-      if (data === null && this.token !== null) this.#tabChannel.postMessage(this.token);
-      if (data !== null && this.token === null) this.token = data;
+    this.onChange = onChange;
+    this.#tabChannel.addEventListener('message', ({ data }: MessageEvent<TabMessage>) => {
+      const { token } = this;
+      if (data.is === 'question' && token !== null) this.#post({ is: 'offer', token });
+      if (data.is === 'sign-out') this.#reloadWithoutToken();
+      if ('token' in data && (data.is === 'offer' ? token === null : token !== data.token))
+        this.#store(data.token);
     });
-    if (this.token === null) this.#tabChannel.postMessage(null);
+    if (this.token === null) this.#post({ is: 'question' });
   }
 
   get token(): string | null {
     return sessionStorage.getItem(tokenStorageKey);
   }
 
-  set token(token: string | null) {
-    if (token === null) sessionStorage.removeItem(tokenStorageKey);
-    else {
-      sessionStorage.setItem(tokenStorageKey, token);
-      this.onToken();
-    }
+  signIn(token: string): void {
+    this.#post({ is: 'sign-in', token });
+    this.#store(token);
+  }
+
+  forgetToken(): void {
+    sessionStorage.removeItem(tokenStorageKey);
+  }
+
+  signOut(): void {
+    this.#post({ is: 'sign-out' });
+    this.#reloadWithoutToken();
+  }
+
+  /** The reload removes all data from the page. */
+  #reloadWithoutToken(): void {
+    this.forgetToken();
+    location.reload();
+  }
+
+  #store(token: string): void {
+    sessionStorage.setItem(tokenStorageKey, token);
+    this.onToken();
+  }
+
+  #post(message: TabMessage): void {
+    this.#tabChannel.postMessage(message);
   }
 
   get headers(): Record<string, string> {
@@ -71,10 +114,9 @@ export class ConsoleSession {
     name: N,
     question: ConsoleQuestions[N]['question'] & { readonly confirm?: string | undefined },
   ): Promise<ConsoleResponse<N>> {
-    // The browser may resend a request when a connection breaks. The node uses this random id to deduplicate
-    // it.
-    const once =
-      question.confirm === undefined ? undefined : crypto.getRandomValues(new Uint32Array(4)).join('-');
+    // The browser may resend a request when a connection breaks. The node rejects the copy by this random id, unless
+    // the call has a key, with which the copy gets the first reply.
+    const once = question.confirm === undefined || name === 'reliableCall' ? undefined : createRandomId();
     const response = await fetch(`console/${name}`, {
       method: 'POST',
       headers: { ...this.headers, 'content-type': 'application/json' },

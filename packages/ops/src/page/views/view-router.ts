@@ -3,11 +3,12 @@
 import { createElement, setAttribute, setText } from '../elements.ts';
 import { linkTo, type ConsoleRoute, parseRoute } from '../route.ts';
 import type { Snapshot } from '../snapshot.ts';
-import { deadLettersView } from './dead-letters-view.ts';
+import { BulkJobs } from './bulk-jobs.ts';
 import { EntityView } from './entity-view.ts';
 import { errorsView } from './errors-view.ts';
+import { failedWorkView } from './failed-work-view.ts';
 import { createEntitySearchView } from './find-view.ts';
-import type { View } from './widgets.ts';
+import { cardsIn, type View } from './widgets.ts';
 import { remindersView } from './reminders-view.ts';
 import type { ConsoleSession } from './session.ts';
 import { workflowsView } from './workflows-view.ts';
@@ -16,7 +17,11 @@ export interface PageFrame {
   readonly nav: HTMLElement;
   readonly now: HTMLElement;
   readonly others: HTMLElement;
+  readonly jobs: HTMLElement;
 }
+
+/** How long a view keeps refreshing after this tab has changed something, because the effects take a while. */
+const followChangeMs = 20_000;
 
 const tabByView = {
   find: 'find',
@@ -24,25 +29,39 @@ const tabByView = {
   reminders: 'find',
   errors: 'errors',
   workflows: 'workflows',
-  undelivered: 'errors',
+  failed: 'failed',
 } as const;
 
 export class ViewRouter {
   readonly #session: ConsoleSession;
   readonly #frame: PageFrame;
+  readonly #jobs: BulkJobs;
   readonly #tabs = {
     now: createElement('a', { href: '#/' }, 'Overview'),
     find: createElement('a', { href: linkTo({ view: 'find' }) }, 'Find'),
     errors: createElement('a', { href: linkTo({ view: 'errors' }) }, 'Errors'),
+    failed: createElement('a', { href: linkTo({ view: 'failed' }) }, 'Failed work'),
     workflows: createElement('a', { href: linkTo({ view: 'workflows' }), hidden: '' }, 'Workflows'),
   };
   #snapshot: Snapshot | undefined;
   #view: View | undefined;
+  #changedMs = -Infinity;
 
   constructor(session: ConsoleSession, frame: PageFrame) {
     this.#session = session;
     this.#frame = frame;
+    this.#jobs = new BulkJobs(session, frame.jobs);
     frame.nav.append(...Object.values(this.#tabs));
+  }
+
+  followChange(): void {
+    this.#changedMs = Date.now();
+    this.#pollCards();
+  }
+
+  #pollCards(): void {
+    const isFollowing = Date.now() < this.#changedMs + followChangeMs;
+    for (const card of cardsIn(this.#frame.others)) if (isFollowing || card.hasFailed) card.poll();
   }
 
   /** Recreates the view for the current URL. No view is created before the first snapshot arrives. */
@@ -77,6 +96,7 @@ export class ViewRouter {
     if (before === undefined || (entityTypesAppeared && parseRoute(location.hash)?.kind === undefined))
       this.openCurrentView();
     else this.#view?.update?.(snapshot);
+    this.#pollCards();
   }
 
   #createView(route: ConsoleRoute, snapshot: Snapshot): View {
@@ -84,10 +104,10 @@ export class ViewRouter {
     const session = this.#session;
     if (view === 'errors') return errorsView(session);
     if (view === 'entity' && kind !== undefined && id !== undefined)
-      return new EntityView(session, { kind, id }, snapshot);
-    if (view === 'workflows') return workflowsView(session, snapshot, route);
+      return new EntityView(session, this.#jobs, { kind, id }, snapshot);
+    if (view === 'workflows') return workflowsView(session, this.#jobs, snapshot, route);
     if (view === 'reminders' && kind !== undefined) return remindersView(session, kind);
-    if (view === 'undelivered' && kind !== undefined) return deadLettersView(session, kind, route);
+    if (view === 'failed') return failedWorkView(session, this.#jobs, route);
     return createEntitySearchView(session, listEntityTypes(snapshot), route);
   }
 }

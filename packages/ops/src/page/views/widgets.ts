@@ -1,9 +1,9 @@
 // The UI building blocks that the console's views share.
 
 import { createElement, hasTextSelection, setText } from '../elements.ts';
-import { linkToActor } from '../route.ts';
+import { type ConsoleRoute, linkTo, linkToActor } from '../route.ts';
 import type { Snapshot } from '../snapshot.ts';
-import { actorName } from '../format.ts';
+import { actorName, revealSpaces } from '../format.ts';
 import { replaceKeepingFolds } from './fold.ts';
 import { RequestError, type ConsoleSession } from './session.ts';
 
@@ -29,6 +29,28 @@ export const createBox = (
 export const mutedText = (...content: Content): HTMLElement => createBox('p', 'muted', ...content);
 
 export const link = (href: string, text: string): HTMLElement => createElement('a', { href }, text);
+
+export const idLink = (kind: string, id: string): HTMLElement =>
+  link(linkTo({ view: 'entity', kind, id }), revealSpaces(id) || '""');
+
+export const outcomeBox = (): HTMLElement => createElement('div', { class: 'outcome', role: 'status' });
+
+/** Opens a view. If it is the current one, it is loaded again. */
+export function navigate(route: ConsoleRoute): void {
+  const before = location.href;
+  location.hash = linkTo(route);
+  if (location.href === before) window.dispatchEvent(new Event('hashchange'));
+}
+
+/** Lays out a view below a header that says when its data was read, and can read it again. */
+export function viewElement(title: Node, ...content: Content): HTMLElement {
+  const updatedAt = createBox('span', 'muted');
+  const refresh = button('Refresh', () => Promise.all(cardsIn(element).map((card) => card.refresh())));
+  const header = createBox('div', 'row wraps', title, createBox('div', 'row', updatedAt, refresh));
+  const element = createBox('div', 'stack', header, ...content);
+  element.addEventListener('loaded', () => setText(updatedAt, `Updated at ${formatTime(Date.now())}`));
+  return element;
+}
 
 export function actorLink(address: string): Node | string {
   const href = linkToActor(address);
@@ -95,7 +117,9 @@ export function table(names: readonly string[], rows: readonly Content[]): HTMLE
   const body = rows.map((cells) => createBox('tr', '', ...cells.map((cell) => createBox('td', '', cell))));
   // A cell may break anywhere, so without a minimum a long error would squeeze a short column to a few letters.
   for (const row of [head, ...body])
-    for (const cell of row.querySelectorAll<HTMLElement>('th, td')) {
+    for (const [index, cell] of row.querySelectorAll<HTMLElement>('th, td').entries()) {
+      // A phone shows each row as a block, in which the style sheet puts this name before the cell.
+      cell.dataset['column'] = names[index];
       const paddingChars = cell.querySelector('input') === null ? 3 : 7;
       cell.style.minWidth = `min(${(cell.textContent ?? '').length + paddingChars}ch, ${reservedTableWidthRem / names.length}rem)`;
     }
@@ -115,6 +139,13 @@ export function formatTime(ms: number): string {
 export const describeRequestError = (error: unknown): string =>
   error instanceof RequestError ? error.message : 'The node is not responding.';
 
+type AnyCard = Pick<Card<unknown>, 'refresh' | 'poll' | 'hasFailed'>;
+
+const cardsByElement = new WeakMap<Element, AnyCard>();
+
+export const cardsIn = (view: Element): readonly AnyCard[] =>
+  [...view.querySelectorAll('section')].flatMap((element) => cardsByElement.get(element) ?? []);
+
 /**
  * A section of a view that shows the response to one request. It re-renders only when the response changes,
  * and keeps the last response if a request fails.
@@ -127,17 +158,21 @@ export class Card<T> {
   readonly #errorLine: HTMLElement;
   readonly #load: () => Promise<T>;
   readonly #render: (answer: T) => Content;
+  readonly #isPolled: boolean;
   #renderedJson: string | undefined;
   #requestCount = 0;
   #isLoading = false;
   #hasFailed = false;
 
+  /** @param options - With `isPolled: false`, a poll repeats only a request that has failed. */
   constructor(
     session: ConsoleSession,
     title: string,
     load: () => Promise<T>,
     render: (answer: T) => Content,
+    options?: { readonly isPolled: boolean },
   ) {
+    this.#isPolled = options?.isPolled ?? true;
     this.#load = load;
     this.#render = render;
     this.#signInButton = button('Enter a token', () => session.onSignIn());
@@ -156,7 +191,8 @@ export class Card<T> {
       this.#body,
     );
     if (title !== '') this.element.setAttribute('aria-label', title);
-    void this.refresh();
+    cardsByElement.set(this.element, this);
+    void this.#fetch();
   }
 
   /** Whether the last request failed with a transient error. */
@@ -166,10 +202,17 @@ export class Card<T> {
 
   /** Refreshes the card, unless a request is in flight or the user has selected text in it. */
   poll(): void {
-    if (!this.#isLoading && !hasTextSelection(this.element)) void this.refresh();
+    if ((this.#isPolled || this.#hasFailed) && !this.#isLoading && !hasTextSelection(this.element))
+      void this.#fetch();
   }
 
-  async refresh(): Promise<void> {
+  /** Reads the response again, and marks the current one as outdated until then. */
+  refresh(): Promise<void> {
+    this.element.ariaBusy = 'true';
+    return this.#fetch();
+  }
+
+  async #fetch(): Promise<void> {
     const requestNumber = (this.#requestCount += 1);
     this.#isLoading = true;
     const outcome = await this.#load().then(
@@ -178,6 +221,7 @@ export class Card<T> {
     );
     if (requestNumber !== this.#requestCount) return;
     this.#isLoading = false;
+    this.element.ariaBusy = 'false';
     this.#errorLine.hidden = 'answer' in outcome;
     if ('error' in outcome) return this.#showError(outcome.error);
     this.#hasFailed = false;
@@ -185,12 +229,13 @@ export class Card<T> {
     if (text !== this.#renderedJson)
       replaceKeepingFolds(this.#body, compactContent(this.#render(outcome.answer)));
     this.#renderedJson = text;
+    this.element.dispatchEvent(new Event('loaded', { bubbles: true }));
   }
 
   #showError(error: unknown): void {
     const status = error instanceof RequestError ? error.status : 503;
     const isForbidden = status === 401 || status === 403;
-    this.#hasFailed = status === 503;
+    this.#hasFailed = status > 500;
     this.#signInButton.hidden = !isForbidden;
     if (isForbidden) this.#renderedJson = undefined;
     if (this.#renderedJson === undefined) this.#body.replaceChildren();

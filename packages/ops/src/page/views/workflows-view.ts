@@ -1,32 +1,78 @@
 // The Workflows view: lists the runs of one workflow in one state or in all, with a filter and bulk actions.
 
+import type { PendingWork } from '@actor/cluster';
 import { createElement, setText } from '../elements.ts';
 import { parseTimeRange, toIsoTime } from '../failure-filter.ts';
+import { groupBy } from '../group-by.ts';
 import { linkTo, type ConsoleRoute } from '../route.ts';
 import {
   allStates,
   describeRunFilter,
   incompleteRunsNote,
+  type ListedRun,
   listRuns,
   type RunFilter,
-  type RunPage,
   runStates,
 } from '../run-list.ts';
 import type { Snapshot } from '../snapshot.ts';
-import { formatCount } from '../format.ts';
-import { unfinishedStates } from '../workflows.ts';
-import { BulkActions } from './bulk-actions.ts';
+import { formatCount, pluralize } from '../format.ts';
+import { describeRunState, unfinishedStates } from '../workflows.ts';
+import type { BulkJobs } from './bulk-jobs.ts';
+import { BulkPanel } from './bulk-panel.ts';
 import { causesCard } from './causes-card.ts';
-import { createFilterForm, createMatchCount } from './filter-form.ts';
+import { createFilterForm } from './filter-form.ts';
 import { renderCell, entityTypeLinks } from './find-view.ts';
-import { createBox, button, Card, type Content, link, mutedText, table, type View } from './widgets.ts';
-import type { ConsoleSession } from './session.ts';
+import {
+  createBox,
+  Card,
+  type Content,
+  idLink,
+  link,
+  mutedText,
+  table,
+  type View,
+  viewElement,
+} from './widgets.ts';
+import { type ConsoleSession, RequestError } from './session.ts';
 
 const runTableColumns = ['since', 'startedBy', 'label', 'step', 'error', 'due', 'limit'];
 const runsPerPage = 50;
 
+const isUnfinished = (state: string): boolean => unfinishedStates.some((item) => item === state);
+
+const toWork = ({ kind: type, state }: RunFilter, { id, fields }: ListedRun): PendingWork => ({
+  kind: 'run',
+  type,
+  id,
+  state: state === allStates ? String(fields['state']) : state,
+});
+
+/** Returns for each item whether it is a run that is undoing its steps. A node of the previous release can't tell. */
+export async function findUndoingRuns(
+  session: ConsoleSession,
+  items: readonly PendingWork[],
+): Promise<readonly boolean[]> {
+  const byType = groupBy(
+    items.filter((item) => item.kind === 'run' && isUnfinished(item.state)),
+    ({ type }) => type,
+  );
+  const undoing = await Promise.all(
+    Array.from(byType, async ([kind, runs]) => {
+      const ids = await session
+        .request('undoingRuns', { kind, ids: runs.map(({ id }) => id) })
+        .catch((error: unknown) => {
+          if (error instanceof RequestError && error.status === 400) return [] as readonly string[];
+          throw error;
+        });
+      return runs.filter(({ id }) => ids.includes(id));
+    }),
+  );
+  return items.map((item) => undoing.flat().includes(item));
+}
+
 export function workflowsView(
   session: ConsoleSession,
+  jobs: BulkJobs,
   { workflows = [] }: Snapshot,
   route: ConsoleRoute,
 ): View {
@@ -36,147 +82,175 @@ export function workflowsView(
   const isNarrowed = (startedBy ?? label) !== undefined;
   const firstUsedState = unfinishedStates.find((item) => (runs?.[item] ?? 0) > 0) ?? 'done';
   const { state = isNarrowed ? allStates : firstUsedState } = route;
-  const tabs = [allStates, ...runStates].map(
-    (item) =>
-      [
-        item,
-        createElement('a', {
-          href: linkTo({ view: 'workflows', kind, state: item, startedBy, label }),
-          'aria-current': `${item === state}`,
-        }),
-      ] as const,
+  const tabs = new Map(
+    [allStates, ...runStates].map((item) => {
+      const href = linkTo({ view: 'workflows', kind, state: item, startedBy, label });
+      return [item, createElement('a', { href, 'aria-current': `${item === state}` }, item)] as const;
+    }),
   );
-  const countNarrowedRuns = (): void => {
-    if (isNarrowed) void showNarrowedCounts(session, { kind, startedBy, label }, tabs);
-  };
-  const update = (snapshot: Snapshot): void => {
-    if (isNarrowed) return;
-    const now = snapshot.workflows?.find((item) => item.kind === kind)?.runs;
-    for (const [item, tab] of tabs)
-      setText(tab, now?.[item] === undefined ? item : `${item} ${formatCount(now[item])}`);
-  };
   const range = parseTimeRange(route, Date.now());
   const list =
     typeof range === 'string'
-      ? { content: [createBox('p', 'trouble', range)], refresh: () => {} }
+      ? [createBox('p', 'trouble', range)]
       : createRunList(
           session,
+          jobs,
           { kind, state, startedBy, label, step, error, cause, ...range },
           route.query,
-          countNarrowedRuns,
+          tabs,
         );
   const filterForm = createFilterForm(
     { ...route, kind, state, cause: undefined },
     ['startedBy', 'label', 'step', 'error'],
     typeof range === 'string' ? {} : range,
   );
-  update({ workflows });
-  countNarrowedRuns();
-  const states = createElement(
-    'nav',
-    { class: 'kinds', 'aria-label': 'States' },
-    ...tabs.map(([, tab]) => tab),
+  const types = entityTypeLinks(
+    { view: 'workflows', startedBy, label },
+    workflows.map((item) => item.kind),
+    kind,
   );
-  const header = createBox(
-    'div',
-    'row',
-    entityTypeLinks(
-      { view: 'workflows', startedBy, label },
-      workflows.map((item) => item.kind),
-      kind,
-    ),
-    button('Refresh', list.refresh),
-  );
-  return {
-    element: createBox('div', 'stack', header, states, filterForm, ...list.content),
-    update,
-  };
+  const states = createElement('nav', { class: 'kinds', 'aria-label': 'States' }, ...tabs.values());
+  return { element: viewElement(types, states, filterForm, ...list) };
 }
 
-/** Shows on each state's tab how many runs the user or the label has. The list reports any error. */
-async function showNarrowedCounts(
+/** Counts the runs that each tab leads to. Finished runs may be millions, so only those of a user or a label are counted. */
+function countByState(
   session: ConsoleSession,
-  { kind, ...where }: Pick<RunFilter, 'kind' | 'startedBy' | 'label'>,
-  tabs: readonly (readonly [state: string, tab: HTMLElement])[],
-): Promise<void> {
-  for (const [state, tab] of tabs) setText(tab, state);
-  for (const [state, tab] of tabs) {
-    const page = await session
-      .request('find', { kind, where: state === allStates ? where : { ...where, state }, limit: 1 })
-      .catch(() => {});
-    if (page?.total === undefined) return;
-    setText(tab, `${state} ${formatCount(page.total)}`);
-  }
+  { kind, startedBy, label }: RunFilter,
+): Promise<readonly (readonly [string, number | undefined])[]> {
+  const states = (startedBy ?? label) === undefined ? unfinishedStates : [allStates, ...runStates];
+  return Promise.all(
+    states.map(async (state) => {
+      const where = { startedBy, label, state: state === allStates ? undefined : state };
+      return [state, await session.request('count', { kind, where }).catch(() => undefined)] as const;
+    }),
+  );
 }
 
-/** Creates one page of the matching runs, with their total and their bulk actions. */
+/** Creates one page of the matching runs, with their bulk actions. The counts on the tabs are read together with it. */
 function createRunList(
   session: ConsoleSession,
+  jobs: BulkJobs,
   filter: RunFilter,
   after: string | undefined,
-  onRefresh: () => void,
-): { readonly content: Content; readonly refresh: () => void } {
+  tabs: ReadonlyMap<string, HTMLElement>,
+): Content {
   const { sinceMs, beforeMs, ...texts } = filter;
   const { state } = filter;
   const times = { since: toIsoTime(sinceMs), before: toIsoTime(beforeMs) };
   const route = { view: 'workflows', ...texts, ...times } as const;
-  const pageLink = (query: string | undefined, text: string): HTMLElement =>
-    link(linkTo({ ...route, query }), text);
   const linkToCause = (cause: string | undefined): string => linkTo({ ...route, cause });
-  const refresh = (): void => {
-    onRefresh();
-    void Promise.all([card.refresh(), total?.refresh(), causes?.refresh()]);
+  const panel = isUnfinished(state) ? createBulkPanel(session, jobs, filter) : undefined;
+  const isFilteredInTab = describeRunFilter({ ...filter, startedBy: undefined, label: undefined }) !== '';
+  const load = async () => {
+    const [page, counts] = await Promise.all([
+      listRuns(session.findRuns, filter, { limit: runsPerPage, after }),
+      countByState(session, filter),
+    ]);
+    const items = page.runs.map((run) => toWork(filter, run));
+    return { ...page, counts, items, undoing: await findUndoingRuns(session, items) };
   };
-  const isUnfinished = unfinishedStates.some((item) => item === state);
-  const actions = isUnfinished ? new BulkActions(session, filter, refresh) : undefined;
-  const fetchPage = () => listRuns(session.findRuns, filter, { limit: runsPerPage, after });
   const title = state === allStates ? 'Runs in all states' : `Runs in state "${state}"`;
-  const card: Card<RunPage> = new Card(session, title, fetchPage, (page) => [
-    renderRunTable(filter, page, actions),
-    createBox(
-      'p',
-      'next inline',
-      after !== undefined && pageLink(undefined, 'First page'),
-      page.next !== undefined && pageLink(page.next, 'Next page'),
-    ),
-  ]);
-  const countMatches = async () => {
-    const { runs, next, why } = await listRuns(session.findRuns, filter);
-    const caveat = next === undefined ? undefined : incompleteRunsNote;
-    return why === undefined ? { count: runs.length, caveat } : undefined;
-  };
-  const total = describeRunFilter(filter) === '' ? undefined : createMatchCount(session, 'run', countMatches);
-  const causes =
-    state === 'stuck' && (filter.cause ?? after) === undefined
-      ? causesCard(session, filter, linkToCause)
-      : undefined;
-  const chosenCause =
-    filter.cause !== undefined &&
-    createBox(
-      'div',
-      '',
-      createBox('p', '', `Cause: ${filter.cause} `, link(linkToCause(undefined), 'All causes')),
-      mutedText(
-        'These errors only look alike. To retry or cancel runs, select them, or filter by step or error.',
+  const card = new Card(session, title, load, ({ runs, next, why, counts, items, undoing }) => {
+    const totals = new Map(counts);
+    if ((after ?? next ?? why) === undefined) totals.set(state, runs.length);
+    for (const [name, tab] of tabs) {
+      const total = totals.get(name);
+      const suffix =
+        name === state && isFilteredInTab ? '(filtered)' : total === undefined ? '' : formatCount(total);
+      setText(tab, `${name} ${suffix}`.trim());
+    }
+    const checkboxes = panel?.createCheckboxes(items);
+    return [
+      runs.length > 0
+        ? renderRunTable(filter, runs, undoing, checkboxes)
+        : mutedText(why ?? (next === undefined ? 'No runs.' : 'No matches on this page.')),
+      createBox(
+        'p',
+        'next inline',
+        after !== undefined && link(linkTo(route), 'First page'),
+        next !== undefined && link(linkTo({ ...route, query: next }), 'Next page'),
       ),
-    );
-  return { content: [causes?.element, chosenCause, total?.element, actions?.element, card.element], refresh };
+    ];
+  });
+  const hasCauses = state === 'stuck' && (filter.cause ?? after) === undefined;
+  return [
+    hasCauses && causesCard(session, filter, linkToCause).element,
+    filter.cause !== undefined &&
+      createBox(
+        'div',
+        '',
+        createBox('p', '', `Cause: ${filter.cause} `, link(linkToCause(undefined), 'All causes')),
+        mutedText(
+          'These errors only look alike. To retry or cancel runs, select them, or filter by step or error.',
+        ),
+      ),
+    describeRunFilter(filter) !== '' &&
+      new Card(
+        session,
+        '',
+        () => countMatches(session, filter),
+        (text) => [mutedText(text)],
+      ).element,
+    panel?.element,
+    card.element,
+  ];
 }
 
-/** Renders one page of workflow runs as a table, with a checkbox for each run if bulk actions are available. */
+async function countMatches(session: ConsoleSession, filter: RunFilter): Promise<string> {
+  const { runs, next, why } = await listRuns(session.findRuns, filter);
+  return why === undefined
+    ? `${pluralize(runs.length, 'matching run')}. ${next === undefined ? '' : incompleteRunsNote}`
+    : '';
+}
+
 function renderRunTable(
-  { kind, state }: RunFilter,
-  { runs, why }: RunPage,
-  actions: BulkActions | undefined,
+  filter: RunFilter,
+  runs: readonly ListedRun[],
+  undoing: readonly boolean[],
+  checkboxes: readonly HTMLElement[] | undefined,
 ): HTMLElement {
   const names = runTableColumns.filter((name) => runs.some(({ fields }) => (fields[name] ?? null) !== null));
-  if (state === allStates) names.unshift('state');
-  const checkboxes = actions?.createCheckboxes(runs.map(({ id }) => id));
+  const showsState = filter.state === allStates || undoing.includes(true);
   const rows = runs.map(({ id, fields }, index) => [
-    createBox('span', 'selectable', checkboxes?.[index], link(linkTo({ view: 'entity', kind, id }), id)),
+    createBox('span', 'selectable', checkboxes?.[index], idLink(filter.kind, id)),
+    ...(showsState
+      ? [describeRunState({ state: fields['state'] ?? filter.state, cancelled: undoing[index] || undefined })]
+      : []),
     ...names.map((name) => renderCell(fields[name] ?? '')),
   ]);
-  return rows.length > 0
-    ? table(['run', ...names.map((name) => (name === 'startedBy' ? 'started by' : name))], rows)
-    : mutedText(why ?? 'No runs.');
+  const columns = [
+    'run',
+    ...(showsState ? ['state'] : []),
+    ...names.map((name) => (name === 'startedBy' ? 'started by' : name)),
+  ];
+  return table(columns, rows);
+}
+
+function createBulkPanel(session: ConsoleSession, jobs: BulkJobs, filter: RunFilter): BulkPanel {
+  const { kind, state, cause } = filter;
+  const conditions = describeRunFilter(filter);
+  return new BulkPanel(jobs, {
+    actions: state === 'stuck' ? ['retry', 'cancel'] : ['cancel'],
+    // A cause is guessed from the wording of errors, so it must not choose the runs of an action.
+    defaultScope: cause !== undefined ? undefined : conditions === '' ? 'all' : 'all matching',
+    state,
+    async plan(name, selected) {
+      const { may, isDevelopment } = await session.request('kind', { kind });
+      if (!may.includes('call')) throw new RequestError(`You need the "call" permission to ${name} runs.`);
+      const all = selected.length > 0 ? undefined : await listRuns(session.findRuns, filter);
+      if (all?.why !== undefined) throw new RequestError(all.why);
+      const items = all?.runs.map((run) => toWork(filter, run)) ?? selected;
+      return {
+        items,
+        subject: `${pluralize(items.length, `${state} run`)} of ${kind}`,
+        notes: [
+          all !== undefined && conditions !== '' && mutedText(`Only runs ${conditions}.`),
+          all?.next !== undefined && createBox('p', '', incompleteRunsNote),
+          name === 'cancel' && createBox('p', '', 'Their steps will be undone.'),
+        ],
+        confirmation: isDevelopment ? undefined : { label: 'Type the workflow name to confirm', text: kind },
+      };
+    },
+  });
 }

@@ -1,4 +1,4 @@
-// Lists the dead letters of a store that match a filter, and retries them in bulk, for the console and the CLI.
+// Lists the dead letters of a store that match a filter, and retries them in bulk.
 
 import type {
   OutboxMessagePage,
@@ -6,11 +6,16 @@ import type {
   OutboxPageRequest,
   ShownOutboxMessage,
 } from '@actor/cluster';
-import { applyToEach, type BulkOptions, type FailedResult } from './bulk.ts';
-import { describeFailureFilter, type FailureFilter, matchesError, matchesTime } from './failure-filter.ts';
-import { formatCount } from './format.ts';
-import { groupBy } from './group-by.ts';
-import { type PageRequest, scanList, scannedItemsMax } from './list-scan.ts';
+import { applyToEach, type BulkOptions, type FailedResult } from '../page/bulk.ts';
+import {
+  describeFailureFilter,
+  type FailureFilter,
+  matchesError,
+  matchesTime,
+} from '../page/failure-filter.ts';
+import { formatCount } from '../page/format.ts';
+import { groupBy } from '../page/group-by.ts';
+import { type PageRequest, scanList, scannedItemsMax } from '../page/list-scan.ts';
 
 /** Selects dead letters. Its times apply to the final failure, and its error to the failure's name and details. */
 export interface DeadLetterFilter extends FailureFilter {
