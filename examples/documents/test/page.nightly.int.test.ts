@@ -1,4 +1,5 @@
 // Tests in Chromium that the page says what really happened, on a link that is slow or cut.
+import * as prng from 'lib0/prng';
 import type { Page, Request } from 'playwright-core';
 import { describe, expect, test } from 'vitest';
 import { hasChromium } from '../../../packages/ops/test/chromium.int.ts';
@@ -256,6 +257,44 @@ describe.skipIf(!hasChromium)('the page', { timeout: 200_000 }, () => {
     await ben.page.click('button.ql-list[value=bullet]');
     await expectSame();
     expect(await ann.page.locator(`${editor} li`).count()).toBe(0);
+  });
+
+  test('after random edits and formats on both sides of a cut, both tabs show what a reload shows', async () => {
+    const users = await pair();
+    const random = prng.create(Number(process.env['SEED'] ?? 1));
+    const keys = [
+      'a',
+      'b',
+      'Enter',
+      'Enter',
+      'Backspace',
+      'ArrowUp',
+      'Shift+ArrowLeft',
+      'Control+End',
+      'Control+z',
+    ];
+    const formats = ['list[value=bullet]', 'list[value=check]', 'blockquote', 'code-block', 'bold', 'clean'];
+    const linesOf = ({ page }: (typeof users)[number]) =>
+      // Quill marks a caret that has a format of its own with U+FEFF, which is not part of the text.
+      page.evaluate<string>(`[...document.querySelectorAll('${editor} :is(p, li, blockquote, .ql-code-block)')]
+        .map((line) => [line.tagName, line.dataset.list, line.textContent,
+          [...line.querySelectorAll('strong')].map((bold) => bold.textContent).join('')])
+        .join('\\n').replaceAll('\\ufeff', '')`);
+    for (let round = 0; round < Number(process.env['ROUNDS'] ?? 2); round++) {
+      users[1].link.cut();
+      for (const { page } of users) {
+        await page.focus(editor);
+        for (let step = 0; step < 12; step++)
+          if (prng.int32(random, 0, 3) > 0) await page.keyboard.press(prng.oneOf(random, keys));
+          else await page.dispatchEvent(`button.ql-${prng.oneOf(random, formats)}`, 'click');
+      }
+      users[1].link.restore();
+      for (const { page } of users) await waitForStatus(page, 'saved');
+      await until(async () => expect(await linesOf(users[0])).toBe(await linesOf(users[1])));
+    }
+    await users[0].page.reload();
+    await waitForStatus(users[0].page, 'saved');
+    expect(await linesOf(users[0])).toBe(await linesOf(users[1]));
   });
 
   test('Tab leaves the editor, also from a list or a code block', async () => {

@@ -135,7 +135,7 @@ test('a limit that is undefined has its default, and a misspelled or invalid one
 test('a frame that takes many ping intervals to send or to receive arrives, and its sender gets heartbeats', async () => {
   const { host, connect } = await startNode({ pingMs: 600 });
   const link = await slowLink(`http://${host}`);
-  onTestFinished(link.close);
+  onTestFinished(() => link.close());
   const url = `${link.origin.replace('http', 'ws')}/mqtt?token=secret`;
   const connectSlowly = () => connect({ createWebsocket: (_, protocols) => new WebSocket(url, protocols) });
   const [sensor, display, camera] = await Promise.all([connectSlowly(), connectSlowly(), connect()]);

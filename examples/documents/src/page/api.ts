@@ -10,7 +10,7 @@ export const token = localStorage.getItem(guestKey) ?? crypto.randomUUID();
 localStorage.setItem(guestKey, token);
 
 const silenceMaxMs = 15_000;
-/** `fetch` doesn't report the progress of an upload, so an upload gets the time that it takes at this rate. */
+/** Buffers on the way hide the progress of an upload, so an upload gets the time that it takes at this rate. */
 const uploadMinBytesPerMs = 10;
 const retryMs = 1_000;
 
@@ -39,29 +39,26 @@ export async function download(
   query: Record<string, string> = {},
   body?: Uint8Array,
 ): Promise<Blob> {
-  const silence = new AbortController();
-  let timer = setTimeout(() => silence.abort(), silenceMaxMs + (body?.length ?? 0) / uploadMinBytesPerMs);
-  try {
-    const response = await fetch(`/api/${path}?${new URLSearchParams(query).toString()}`, {
-      method,
-      body: body ? new Uint8Array(body) : null,
-      headers: { authorization: `Bearer ${token}` },
-      signal: silence.signal,
-    });
-    const { ok, status } = response;
-    if (status === 422) throw new RejectedError(((await response.json()) as { refusal: string }).refusal);
-    if (status === 400 || status === 401 || status === 413) throw new RejectedError(`status ${status}`);
-    if (!ok) throw new Error(`The request failed with the status ${status}.`);
-    const chunks: BlobPart[] = [];
-    for (let reader = response.body?.getReader(), chunk; (chunk = (await reader?.read())?.value);) {
-      chunks.push(chunk);
+  const { status, response } = await new Promise<{ status: number; response: Blob }>((resolve) => {
+    const call = Object.assign(new XMLHttpRequest(), { responseType: 'blob' });
+    let timer = setTimeout(() => call.abort(), silenceMaxMs + (body?.length ?? 0) / uploadMinBytesPerMs);
+    call.onprogress = () => {
       clearTimeout(timer);
-      timer = setTimeout(() => silence.abort(), silenceMaxMs);
-    }
-    return new Blob(chunks);
-  } finally {
-    clearTimeout(timer);
-  }
+      timer = setTimeout(() => call.abort(), silenceMaxMs);
+    };
+    call.onloadend = () => {
+      clearTimeout(timer);
+      resolve(call);
+    };
+    call.open(method, `/api/${path}?${new URLSearchParams(query).toString()}`);
+    call.setRequestHeader('authorization', `Bearer ${token}`);
+    call.send(body && new Uint8Array(body));
+  });
+  if (status === 200) return response;
+  if (status === 422)
+    throw new RejectedError((JSON.parse(await response.text()) as { refusal: string }).refusal);
+  if (status === 400 || status === 401 || status === 413) throw new RejectedError(`status ${status}`);
+  throw new Error(`The request got no answer (status ${status}).`);
 }
 
 export const request = async <T>(...args: Parameters<typeof download>): Promise<T> =>

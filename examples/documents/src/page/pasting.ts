@@ -13,7 +13,7 @@ export const imageTypes = ['image/png', 'image/jpeg', 'image/gif', 'image/webp',
 /** Pasting leaves the rest of the limit for typing, and for what Yjs adds. */
 const pastedMaxBytes = documentMaxBytes - 2 * 2 ** 20;
 
-const imageOf = ({ insert }: Op): string => String((insert as { image?: unknown } | undefined)?.image ?? '');
+const imageOf = ({ insert }: Op): string => (insert as { image?: string } | undefined)?.image ?? '';
 const bytesOf = ({ ops }: Delta): number =>
   ops.reduce(
     (sum, op) => sum + (typeof op.insert === 'string' ? new Blob([op.insert]).size : imageOf(op).length),

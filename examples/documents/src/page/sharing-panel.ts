@@ -37,7 +37,7 @@ export function showSharing(session: Session): void {
     return element('li', 'row', ...icon, label, select);
   }
 
-  const pending = [...changes].filter(([field]) => field !== 'title').toSorted();
+  const pending = [...changes].filter(([field]) => field !== 'title');
   update(byId('link'), [id, isOwner, info?.linkAccess, changes.get('link')], () =>
     info
       ? [
