@@ -6,11 +6,11 @@ import { Buffer } from 'node:buffer';
 
 import { ActorError } from '@actor/core';
 import {
+  checkOnceKey,
   databaseLimits,
   messageOf,
   optionRules as rules,
   OptionTable,
-  rejectUndoneKey,
   TaggedJson,
   taggedJsonSize,
 } from '@actor/core/plugin';
@@ -30,14 +30,7 @@ export interface OnceOptions {
 const centuryMs = 3_155_760_000_000;
 
 const onceOptions: OptionTable<OnceOptions> = new OptionTable({
-  keepMs: { rule: rules.whole(1, centuryMs), default: 2_592_000_000 },
-});
-
-const keyRules = new OptionTable<{ key: string }>({
-  key: {
-    rule: rules.matching(/^[^\0\p{Surrogate}]{1,500}$/u, 'a string of 1 to 500 characters without U+0000'),
-    required: true,
-  },
+  keepMs: { rule: rules.whole(1, centuryMs), default: databaseLimits.onceKeepMs },
 });
 
 const resultMaxBytes = databaseLimits.onceResultMaxBytes;
@@ -72,8 +65,7 @@ export async function once<T>(
   body: (tx: Connection) => Promise<T>,
   options: OnceOptions | undefined,
 ): Promise<T> {
-  keyRules.check({ key });
-  rejectUndoneKey('db.once', key);
+  checkOnceKey(key);
   const { keepMs } = onceOptions.read(options);
   const table = `${quoteIdentifier(schema)}.once`;
   const expired = `from ${table} where kept_until >= to_timestamp($3::float8 / 1000) and kept_until < now() and key <> $1

@@ -11,6 +11,7 @@ import type {
   TellSpec,
 } from '@actor/core';
 import { type NewMessage, TaggedJson } from '@actor/core/plugin';
+import { currentProcess } from './simulated-date.ts';
 
 /** Queues messages for one entity or workflow run, like `SqlOutbox` from @actor/postgres. */
 export type FakeOutbox<M extends Messages> = {
@@ -54,12 +55,11 @@ export class QueueWriter {
   async #write(messages: readonly PendingMessage[]): Promise<void> {
     await this.#store.start();
     const version = (await this.#store.load(sqlTransactionSenderKey, 1)).fence.version + 1;
-    // The fake has no clock, so its messages have no send time.
     const send = messages.map((one, at) => ({
       ...one,
       id: `sql-${version}-${at}`,
       sender: sqlTransactionSenderKey,
-      sentMs: 0,
+      sentMs: currentProcess()?.wallMs() ?? 0,
     }));
     const changes = { send, consume: [], items: [] };
     await this.#store.save(

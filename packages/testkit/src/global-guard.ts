@@ -30,15 +30,12 @@ const infoByReplacement = new WeakMap<GlobalFunction, PatchInfo>();
 
 export class GlobalGuard {
   readonly #patches: readonly GlobalPatch[];
-  readonly #context = systemRuntime().asyncContext<SimulatedRuntime>();
+  readonly #context: AsyncContext<SimulatedRuntime>;
 
-  constructor(patches: readonly GlobalPatch[]) {
+  /** @param context - Holds the guarded process that the calling code belongs to. */
+  constructor(patches: readonly GlobalPatch[], context: AsyncContext<SimulatedRuntime> = systemRuntime().asyncContext()) {
+    this.#context = context;
     this.#patches = patches;
-  }
-
-  /** The guarded process that the calling code belongs to. */
-  get runtime(): SimulatedRuntime | undefined {
-    return this.#context.get();
   }
 
   /** Runs `body` with the globals patched, and restores all but the permanent ones afterwards, even if it throws. */

@@ -2,12 +2,21 @@
 
 /* oxlint-disable no-restricted-globals -- this file replaces the global */
 
+import { systemRuntime } from '@actor/core';
+import type { AsyncContext } from '@actor/core/plugin';
+import type { SimulatedRuntime } from '@actor/core/testkit';
 import { GlobalGuard } from './global-guard.ts';
 
-export class SimulatedDate extends GlobalGuard {
-  constructor() {
-    const nowMs = (): number | undefined => this.runtime?.wallMs();
-    super([
+let context: AsyncContext<SimulatedRuntime> | undefined;
+
+/** Returns the node's process or the test that the calling code belongs to, or undefined outside `testCluster`. */
+export const currentProcess = (): SimulatedRuntime | undefined => context?.get();
+
+const nowMs = (): number | undefined => currentProcess()?.wallMs();
+
+export const createDateGuard = (): GlobalGuard =>
+  new GlobalGuard(
+    [
       { owner: Date, key: 'now', intercept: nowMs },
       {
         owner: globalThis,
@@ -15,6 +24,6 @@ export class SimulatedDate extends GlobalGuard {
         intercept: () => new Date().toString(),
         construct: (args) => (args.length === 0 ? [nowMs()] : args),
       },
-    ]);
-  }
-}
+    ],
+    (context ??= systemRuntime().asyncContext()),
+  );

@@ -13,6 +13,9 @@ const leadMs = 100;
 const patienceMs = 60_000;
 /** The end of a skip is simulated, so that the periodic scans remove what has expired. */
 const tailMs = 15_000;
+/** A macrotask takes less than this. */
+const turnMaxMs = 0.005;
+const turnsMax = 10_000;
 
 export interface SkipRequest {
   readonly ms: number;
@@ -53,7 +56,7 @@ interface Work {
   readonly isInProgress: boolean;
 }
 
-/** Has an entry for each `TestCluster` handle. The library's own tests use it to jump over due times. */
+/** Has an entry for each `TestCluster` handle. It is for `steppedTest` and the library's own tests. */
 export const skipperByTest: WeakMap<object, TimeSkipper> = new WeakMap();
 
 export class TimeSkipper {
@@ -65,6 +68,7 @@ export class TimeSkipper {
   /** The clock of the test's own waits. */
   readonly clock: TimerClock;
   #skippedMs = 0;
+  #instant: Promise<void> | undefined;
   /** How far the wall clocks have been set forward. */
   wallOffsetMs = 0;
 
@@ -152,6 +156,20 @@ export class TimeSkipper {
       count = this.#countMessages();
       await new Promise<void>((resolve) => this.clock.after(momentMs, resolve));
     }
+  }
+
+  /** Resolves when nothing more can happen without a timer. */
+  finishInstant(): Promise<void> {
+    const simulation = this.#simulation;
+    const finish = async (): Promise<void> => {
+      // The end of each turn is an event too.
+      for (let turns = 0, events = -Infinity; turns < turnsMax && simulation.events > events + 1; turns++) {
+        events = simulation.events;
+        await new Promise<void>((resolve) => simulation.after(turnMaxMs, resolve));
+      }
+      this.#instant = undefined;
+    };
+    return (this.#instant ??= finish());
   }
 
   /** Sets only the wall clocks forward, so that the reminders in between are late. The nodes keep their leases. */

@@ -154,3 +154,18 @@ describe.each([
     .filter(({ name }) => !name.includes('after stop'));
   for (const c of cases) test(c.name, () => c.run());
 });
+
+test('db.once has the rules of a real key, and forgets it after thirty days or keepMs', async () => {
+  const [db, dayMs] = [fakePostgres(), 86_400_000];
+  let count = 0;
+  const next = () => Promise.resolve((count += 1));
+  await expect(db.once('', next)).rejects.toThrow('1 to 500 characters');
+  await testCluster({ host: () => {}, standalone: true }, async (t) => {
+    const both = async () => [await db.once('a', next), await db.once('b', next, { keepMs: dayMs })];
+    expect(await both()).toEqual([1, 2]);
+    await t.skip(29 * dayMs);
+    expect(await both()).toEqual([1, 3]);
+    await t.skip(2 * dayMs);
+    expect(await both()).toEqual([4, 5]);
+  });
+});

@@ -37,7 +37,7 @@ describe('a step', () => {
         run
           .step('pay', declined, { retry: { when: () => tries < 2 } })
           .catch((error) => [error instanceof RangeError, error.code, error.left]),
-      [/pay: declined/],
+      [/declined \(at "pay"/],
     );
     expect(caught).toEqual([true, 'card', undefined]);
   });

@@ -1,5 +1,6 @@
 // Tests that a green `testWorkflow` has checked something.
 
+import { setTimeout } from 'node:timers/promises';
 import { defineApp } from '@actor/cluster';
 import { actor, ask, durable, protocol, tell } from '@actor/core';
 import { testCluster } from '@actor/testkit';
@@ -32,7 +33,7 @@ test.each([
 test('a stuck run fails a test that has no options', async () => {
   const job = workflow(Job, (run) => run.step('send', throwBug, { retry: { max: 0 } }));
   await expect(testWorkflow(job, (jobs) => jobs.get('1').start())).rejects.toThrow(
-    'job/1: send: the run is stuck: planted',
+    'job/1: a run is stuck: planted (at "send")',
   );
 });
 
@@ -91,4 +92,22 @@ test('strict: true and edition: 2027 are accepted, and strict: false names its u
     message: expect.stringContaining('"List the errors that a test expects" in UPGRADING.md'),
   });
   await expect(runWith({ edition: 2028 })).rejects.toThrow('edition must be 2027');
+});
+
+test('simulated time starts at startAt, stands still during real I/O, and is what Date shows', async () => {
+  const job = workflow(Job, async (run) => {
+    await run.sleep('pause', 86_400_000);
+    return run.step('call', () => setTimeout(20).then(() => new Date().toISOString()), { timeoutMs: 1 });
+  });
+  await testWorkflow(
+    job,
+    async (jobs, { now }) => {
+      await jobs.get('1').start();
+      const startMs = now();
+      await setTimeout(20);
+      expect([now(), Date.now()]).toEqual([startMs, startMs]);
+      expect(await jobs.get('1').result()).toMatch(/^2030-01-02T00:00:00/);
+    },
+    { startAt: new Date('2030-01-01') },
+  );
 });

@@ -182,9 +182,8 @@ export const contents = {
     'cluster/app.ts storageArguments',
     'cluster/node/entity-registry.ts omitArguments',
     'cluster/config/config-check.ts table',
-    'postgres/once.ts keyRules',
+    'core/storage/database-limits.ts keyRules',
     'postgres/outbox.ts argumentRules',
-    'workflow/testkit/test-node.ts sleepOptions',
     'testkit/sleep-on.ts sleepArguments',
     'testkit/test-handle.ts deployArguments',
     // No application passes these options.

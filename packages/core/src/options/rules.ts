@@ -29,6 +29,11 @@ export const limit: OptionRule = that(
 
 export const finite: OptionRule = that(Number.isFinite, 'a finite number');
 
+export const date: OptionRule = that(
+  (value) => Object.prototype.toString.call(value) === '[object Date]' && Number(value) >= 0,
+  'a Date since 1970',
+);
+
 /** Accepts any number except NaN, including Infinity. */
 export const number: OptionRule = that(
   (value) => typeof value === 'number' && !Number.isNaN(value),

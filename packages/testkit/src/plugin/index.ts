@@ -17,3 +17,4 @@ export { checkSuspicion } from '../guarantees/suspicion.ts';
 export { type PromiseName, promiseNames, type Violation } from '../guarantees/violation.ts';
 export { describeFailure } from '../replay.ts';
 export { mixedWorkload, type MixedWorkloadOptions } from '../workload.ts';
+export { type SteppedTest, steppedTest, type SteppedTestOptions } from '../stepped-test.ts';
