@@ -79,7 +79,7 @@ test.each<[string, (parts: ModelPart[]) => ModelPart[]]>([
     async (runs) => {
       expect(await runs.get('a').run('1 pay')).toEqual({ text: '3.0 ', outputs: [1] });
     },
-    { expectedErrors: [/model: The model's stream ended early/, /model: Error\. To see the message/] },
+    { expectedErrors: [/(The model's stream ended early|Error\. To see the message).*\(at "model"/] },
   );
 });
 
@@ -114,7 +114,7 @@ test.each([
     await testWorkflow(
       agentOf(script.model(), (key) => (keys.push(key), Promise.reject(error))),
       (runs) => runs.get('a').run('1 pay'),
-      { expectedErrors: isUnknown ? [/pay call-1-0: Error/] : [] },
+      { expectedErrors: isUnknown ? [/Error.*\(at "pay call-1-0"/] : [] },
     );
     expect([keys.length, new Set(keys).size]).toEqual([count, 1]);
     const result = JSON.stringify(script.calls[1]?.prompt.at(-1));
