@@ -110,7 +110,7 @@ export class HolderChecks {
   /** Checks the holders and starts the timer, unless it is running. */
   watch(ctx: HeldContext, holders: readonly Holder[]): void {
     if (holders.length === 0 || this.#timers.has(ctx.stopping)) return;
-    this.#timers.set(ctx.stopping, ctx.every(pollMs, message('poll'), { keepAlive: true }));
+    this.#timers.set(ctx.stopping, ctx.every(pollMs, message('poll'), { keepAlive: true, isPoll: true }));
     this.poll(ctx, holders);
   }
 

@@ -5,6 +5,7 @@ import { ask, durable, message, protocol, tell } from '@actor/core';
 import { testCluster } from '@actor/testkit';
 import { FinalError, workflow, workflows } from '@actor/workflow';
 import { expect, test } from 'vitest';
+import { jumpClocks } from '../../testkit/test/clock-jump.ts';
 import { oneAtATime } from '../src/index.ts';
 
 const [minuteMs, hourMs, dayMs] = [60_000, 3_600_000, 86_400_000];
@@ -62,12 +63,9 @@ const countsOf = (cluster: ClusterManager, type: string) =>
 const gapsOf = (times: readonly (number | undefined)[]): number[] =>
   times.slice(1).map((ms = NaN, at) => ms - (times[at] ?? NaN));
 
-async function skipSteps(
-  t: { skip(ms: number): Promise<unknown> },
-  count: number,
-  ms: number,
-): Promise<void> {
-  for (let step = 0; step < count; step += 1) await t.skip(ms);
+/** Jumps over most of the retries, which take long to simulate. */
+async function skipSteps(t: Parameters<typeof jumpClocks>[0], count: number, ms: number): Promise<void> {
+  for (let step = 0; step < count; step += 1) await jumpClocks(t, ms);
 }
 
 test('a monthly reminder that fails for three months is listed, and each month is handled in order after a deploy', async () => {

@@ -54,7 +54,7 @@ test('a run keeps its lock for hours, and through a crash', async () => {
     await sim.app.runs.get('b').start({ key: 'db' });
     await sim.sleep(200_000);
     await sim.crash();
-    for (let hour = 0; hour < 2; hour++) await sim.skip(3_600_000);
+    await sim.skip(7_200_000);
     await sim.app.end('b');
     expect(log).toEqual(['+a', '-a', '+b', '-b']);
   });

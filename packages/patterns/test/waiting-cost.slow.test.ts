@@ -50,7 +50,7 @@ test('a day behind a sleeping run costs each queue, lock and waiting run fewer t
       await sleep(100);
     }
     writes.length = 0;
-    for (const _ of range(24 * 6)) await skip(10 * minute);
+    await skip(24 * hour);
     const countOf = (key: string) => writes.filter((one) => one.startsWith(key)).length;
     for (const key of ['queue/a', 'edits/a', 'lock/a', 'job/waiter']) {
       expect(countOf(key), key).toBeGreaterThan(0);
@@ -68,10 +68,10 @@ test.each([
     await sim.app.jobs.get('holder').start({ key: 'a', sleepMs: 48 * hour, locks: true });
     await sim.sleep(100);
     await sim.app.jobs.get('waiter').start({ key: 'a', locks: true });
-    for (const _ of range(32)) await sim.skip(15 * minute);
+    await sim.skip(8 * hour);
     if (crashes) await sim.crash();
     await sim.app.jobs.get('holder').cancel('now', { undo: false });
-    for (const _ of range(withinMs / minute)) await sim.skip(minute);
+    await sim.skip(withinMs);
     expect((await sim.app.jobs.get('waiter').status()).state).toBe('done');
   }),
 );
@@ -84,7 +84,7 @@ test('a run that finds a lock full for hours still gets it', () =>
         await jobs.get(id).start({ key: 'a', locks: true, ...(id === 'a' && { sleepMs: 2 * hour }) });
         await sleep(100);
       }
-      for (const _ of range(125)) await skip(minute);
+      await skip(125 * minute);
       expect((await jobs.get('c').status()).state).toBe('done');
     },
   ));

@@ -33,7 +33,10 @@ export class GlobalGuard {
   readonly #context: AsyncContext<SimulatedRuntime>;
 
   /** @param context - Holds the guarded process that the calling code belongs to. */
-  constructor(patches: readonly GlobalPatch[], context: AsyncContext<SimulatedRuntime> = systemRuntime().asyncContext()) {
+  constructor(
+    patches: readonly GlobalPatch[],
+    context: AsyncContext<SimulatedRuntime> = systemRuntime().asyncContext(),
+  ) {
     this.#context = context;
     this.#patches = patches;
   }

@@ -51,7 +51,9 @@ export class SqlTransaction {
     }
     const transaction = new SqlTransaction(client);
     openTransactions.set(client, transaction);
-    await transaction.query('begin').catch((error: unknown) => transaction.end('rollback').finally(() => Promise.reject(error)));
+    await transaction
+      .query('begin')
+      .catch((error: unknown) => transaction.end('rollback').finally(() => Promise.reject(error)));
     return transaction;
   }
 

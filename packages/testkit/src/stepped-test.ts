@@ -37,7 +37,8 @@ export async function steppedTest<H>(
   let waitCount = 1;
   let resume = (): void => {};
   let isBodyError = false;
-  const findTestPause = () => (waitCount > 0 ? undefined : new Promise<void>((resolve) => (resume = resolve)));
+  const findTestPause = () =>
+    waitCount > 0 ? undefined : new Promise<void>((resolve) => (resume = resolve));
   const run = new ClusterTestRun({
     ...options,
     ...{ seed: 1, isVaried: false, standalone: true, nodeNames: ['node-1'], endsAtOnce: true },
@@ -75,6 +76,8 @@ export async function steppedTest<H>(
     }
   });
   await stepped.catch((error: unknown) => {
-    throw isBodyError || run.errors.length === 0 ? error : assertion([(error as Error).message, ...run.errors].join('\n  '));
+    throw isBodyError || run.errors.length === 0
+      ? error
+      : assertion([(error as Error).message, ...run.errors].join('\n  '));
   });
 }

@@ -40,10 +40,13 @@ interface Node {
   readonly serving: object | undefined;
 }
 
+type TimerKind = 'timer' | 'timeout' | 'poll';
+
 interface PendingTimer {
   readonly runtime: SimulatedRuntime;
-  readonly isTimeout: boolean;
-  /** The due time on the clock that includes skipped time. */
+  readonly kind: TimerKind;
+  /** These times are those of the process's clock that includes skipped time. */
+  readonly setMs: number;
   readonly dueMs: number;
   readonly restart: () => void;
 }
@@ -54,6 +57,7 @@ interface Work {
   readonly name: string;
   readonly inMs: number;
   readonly isInProgress: boolean;
+  readonly isPassive: boolean;
 }
 
 /** Has an entry for each `TestCluster` handle. It is for `steppedTest` and the library's own tests. */
@@ -77,18 +81,19 @@ export class TimeSkipper {
     this.#test = test;
     this.#listNodes = listNodes;
     this.#sourcesByProcess.set(test, new Set());
-    this.clock = this.#createClock(test, false, simulation);
+    this.clock = this.#createClock(test, 'timer', simulation);
   }
 
   /** Includes a new process, whose wall clock must already be ahead by `wallOffsetMs`. */
   add(runtime: SimulatedRuntime): void {
     const sources = new Set<DueWorkSource>();
     this.#sourcesByProcess.set(runtime, sources);
-    const [applicationClock, timeoutClock] = [
-      this.#createClock(runtime, false),
-      this.#createClock(runtime, true),
-    ];
-    timeSkippings.set(runtime, { applicationClock, timeoutClock, sources });
+    timeSkippings.set(runtime, {
+      applicationClock: this.#createClock(runtime, 'timer'),
+      timeoutClock: this.#createClock(runtime, 'timeout'),
+      pollClock: this.#createClock(runtime, 'poll'),
+      sources,
+    });
   }
 
   /** Resolves when `ms` have passed. The work that is due at that very time may still be in progress. */
@@ -110,6 +115,8 @@ export class TimeSkipper {
       });
     let seenMsByKey = new Map<unknown, number>();
     let [progressMs, next] = [simulation.nowMs, undefined as Work | undefined];
+    // When the last work ended that a poll could notice. It is undefined until the jump after such work.
+    let workedMs: number | undefined;
     try {
       while (!isOver) {
         if (simulation.events > lastEvent)
@@ -123,7 +130,8 @@ export class TimeSkipper {
         if (this.#listNodes().some(({ serving }) => serving === undefined)) continue;
         const polled = await waitFor(patienceMs, this.#pollSources());
         if (isOver || !polled || !isSilent() || skippedMs !== this.#skippedMs) continue;
-        const all = [...polled(), ...this.#listTimers()];
+        const clockMs = this.clock.monotonicMs();
+        const all = [...polled(), ...this.#listTimers(clockMs - (workedMs ?? clockMs))];
         const { nowMs } = simulation;
         seenMsByKey = new Map(
           all.flatMap(({ key, isInProgress }) =>
@@ -139,7 +147,11 @@ export class TimeSkipper {
         const jumpMs = Math.floor(Math.min((next?.inMs ?? Infinity) - leadMs, leftMs() - tailMs));
         if (jumpMs < Infinity) progressMs = nowMs;
         if (nowMs - progressMs > patienceMs) return;
-        if (jumpMs > 0 && jumpMs < Infinity) this.#jump(jumpMs);
+        if (jumpMs > 0 && jumpMs < Infinity) {
+          this.#jump(jumpMs);
+          workedMs ??= clockMs;
+        }
+        if (next?.isPassive === false) workedMs = undefined;
       }
     } finally {
       timer?.cancel();
@@ -211,26 +223,28 @@ export class TimeSkipper {
     );
     return () =>
       lists.flatMap(({ runtime, list }) =>
-        list.map(({ name, dueMs }) => {
+        list.map(({ name, dueMs, isPassive = false }) => {
           const inMs = dueMs - runtime.wallMs();
-          return { key: `${name} ${dueMs}`, name, inMs, isInProgress: inMs <= 0 };
+          return { key: `${name} ${dueMs}`, name, inMs, isInProgress: inMs <= 0, isPassive };
         }),
       );
   }
 
-  #listTimers(): readonly Work[] {
+  /** Leaves out the polls that were set within the last `idleMs`, because they can't find anything new. */
+  #listTimers(idleMs: number): readonly Work[] {
     for (const timer of this.#timers) if (timer.runtime.isDead) this.#timers.delete(timer);
-    return Array.from(this.#timers, (key) => ({
-      key,
-      name: key.isTimeout ? 'the timeout of a handler or a step' : 'a timer',
-      inMs: Math.max(Number.MIN_VALUE, key.dueMs - key.runtime.monotonicMs() - this.#skippedMs),
-      isInProgress: key.isTimeout,
-    }));
+    return [...this.#timers].flatMap((key) => {
+      const { kind, runtime, setMs, dueMs } = key;
+      const nowMs = runtime.monotonicMs() + this.#skippedMs;
+      if (kind === 'poll' && nowMs - setMs < idleMs) return [];
+      const inMs = Math.max(Number.MIN_VALUE, dueMs - nowMs);
+      return { key, name: `a ${kind}`, inMs, isInProgress: kind === 'timeout', isPassive: kind === 'poll' };
+    });
   }
 
   #createClock(
     runtime: SimulatedRuntime,
-    isTimeout: boolean,
+    kind: TimerKind,
     base: Pick<TimerClock, 'after'> = runtime,
   ): TimerClock {
     const monotonicMs = (): number => runtime.monotonicMs() + this.#skippedMs;
@@ -241,7 +255,13 @@ export class TimeSkipper {
         timer.cancel();
         timer = base.after(Math.max(0, pending.dueMs - monotonicMs()), fire);
       };
-      const pending: PendingTimer = { runtime, isTimeout, dueMs: monotonicMs() + ms, restart };
+      const pending: PendingTimer = {
+        runtime,
+        kind,
+        setMs: monotonicMs(),
+        dueMs: monotonicMs() + ms,
+        restart,
+      };
       this.#timers.add(pending);
       return { cancel: () => (this.#timers.delete(pending), timer.cancel()) };
     };

@@ -5,7 +5,12 @@ import { PGlite } from '@electric-sql/pglite';
 import { afterAll, beforeEach, expect, test } from 'vitest';
 import { type FakePostgres, fakePostgres, testCluster, type TestClusterOptions } from '../src/index.ts';
 
-const Account = protocol('account', { pay: ask<number>(), payIn: ask<number>(), due: tell<number>(), paid: ask<void, number>() });
+const Account = protocol('account', {
+  pay: ask<number>(),
+  payIn: ask<number>(),
+  due: tell<number>(),
+  paid: ask<void, number>(),
+});
 const pay = (ctx: Parameters<FakePostgres['onCommit']>[0], id: string, cents: number) =>
   db.onCommit(ctx, (tx) => tx.query('insert into payment (account, cents) values ($1, $2)', [id, cents]));
 const account = durable(Account, {
@@ -28,8 +33,10 @@ async function reset() {
 beforeEach(reset);
 afterAll(() => sql.close());
 
-const host = (cluster: Parameters<TestClusterOptions<unknown>['host']>[0]) => cluster.entities(account, { store: db.state });
-const readSum = async () => (await db.query<{ sum: number }>('select coalesce(sum(cents), 0)::int as sum from payment')).rows[0]!.sum;
+const host = (cluster: Parameters<TestClusterOptions<unknown>['host']>[0]) =>
+  cluster.entities(account, { store: db.state });
+const readSum = async () =>
+  (await db.query<{ sum: number }>('select coalesce(sum(cents), 0)::int as sum from payment')).rows[0]!.sum;
 
 test('a statement that the database rejects rolls back the state, also for a deferred constraint', async () => {
   await testCluster({ host, standalone: true, expectedErrors: [/violates/] }, async (t) => {

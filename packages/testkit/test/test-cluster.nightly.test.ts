@@ -101,17 +101,19 @@ describe('testCluster with restarts and failures', () => {
       expect(Math.abs((await t.app.wallets.get('ada').ask.time()) - t.now())).toBeLessThan(1_000);
     }));
 
-  test.each([1, 3])('with %i node(s), skip() keeps the leases, so an entity stays active until it is idle', (nodes) =>
-    testCluster({ host, nodes }, async (t) => {
-      await t.app.wallets.get('ada').ask.topUp(500);
-      const before = activations;
-      await t.skip(100_000);
-      expect(await t.app.wallets.get('ada').ask.balance()).toBe(500);
-      expect(activations).toBe(before);
-      await t.skip(86_400_000);
-      expect(await t.app.wallets.get('ada').ask.balance()).toBe(500);
-      expect(activations).toBe(before + 1);
-    }),
+  test.each([1, 3])(
+    'with %i node(s), skip() keeps the leases, so an entity stays active until it is idle',
+    (nodes) =>
+      testCluster({ host, nodes }, async (t) => {
+        await t.app.wallets.get('ada').ask.topUp(500);
+        const before = activations;
+        await t.skip(100_000);
+        expect(await t.app.wallets.get('ada').ask.balance()).toBe(500);
+        expect(activations).toBe(before);
+        await t.skip(86_400_000);
+        expect(await t.app.wallets.get('ada').ask.balance()).toBe(500);
+        expect(activations).toBe(before + 1);
+      }),
   );
 
   test.each([1, 3])('with %i node(s), crash() kills the owner', (nodes) =>

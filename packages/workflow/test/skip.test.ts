@@ -55,3 +55,23 @@ test('a skip stops for the sleeps of the test and of its fakes', async () => {
     expect(times).toEqual([3_600, 7_200, 10_800, 86_400]);
   });
 });
+
+test('a skip stops for the first tick of a poll after other work, and jumps over the idle ones', async () => {
+  let [ticks, changedMs, noticedMs] = [0, Infinity, Infinity];
+  const poller = actor(protocol('poller', { start: ask() }), {
+    on: {
+      start(ctx) {
+        const look = () =>
+          void ((ticks += 1), changedMs < Infinity && (noticedMs = Math.min(noticedMs, ctx.now())));
+        ctx.every(60_000, look, { keepAlive: true, isPoll: true });
+        ctx.after(10 * dayMs + 30_000, () => void (changedMs = ctx.now()));
+      },
+    },
+  });
+  await testCluster({ host: (cluster) => cluster.entities(poller), standalone: true }, async (t) => {
+    await t.app.get('a').ask.start();
+    await t.skip(30 * dayMs);
+  });
+  expect(Math.round((noticedMs - changedMs) / 1_000)).toBe(30);
+  expect(ticks).toBeLessThan(10);
+});

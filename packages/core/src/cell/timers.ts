@@ -30,6 +30,8 @@ export interface TimerSpec {
   readonly repeats: boolean;
   /** True if the timer prevents the entity from being passivated. */
   readonly keepAlive: boolean;
+  /** The option of `ctx.every`. */
+  readonly isPoll?: boolean;
   /** The callback to run, or the message to handle. */
   readonly body: (() => unknown) | Message;
   /** The headers of the message whose handler set the timer. */
@@ -157,7 +159,7 @@ export class ActorTimer implements Timer {
   constructor(timers: Timers, spec: TimerSpec) {
     this.spec = spec;
     this.#timers = timers;
-    this.#clock = timerClockOf(timers.runtime, spec.body);
+    this.#clock = timerClockOf(timers.runtime, spec);
     this.#startMs = this.#clock.monotonicMs();
     this.#scheduleNextTick();
   }

@@ -12,6 +12,8 @@ export interface DueWork {
   readonly name: string;
   /** The time on the process's wall clock. Work that is overdue counts as being in progress. */
   readonly dueMs: number;
+  /** True if the work changes nothing that a poll could find. */
+  readonly isPassive?: boolean;
 }
 
 /** A part of a node that finds its work by polling. */
@@ -25,6 +27,8 @@ export interface DueWorkSource {
 export interface TimeSkipping {
   readonly applicationClock: TimerClock;
   readonly timeoutClock: TimerClock;
+  /** A skip stops at a timer of this clock only if other work has happened since it was set. */
+  readonly pollClock: TimerClock;
   /** The sources of the process. A source removes itself when it stops. */
   readonly sources: Set<DueWorkSource>;
 }
@@ -48,6 +52,12 @@ export function asHousekeeping<F extends () => unknown>(callback: F): F {
   return callback;
 }
 
-/** Returns the clock for an actor's timer with this callback or message. */
-export const timerClockOf = (runtime: Runtime, body: object): TimerClock =>
-  housekeepingCallbacks.has(body) ? runtime : applicationClockOf(runtime);
+/** Returns the clock for an actor's timer. */
+export function timerClockOf(
+  runtime: Runtime,
+  timer: { readonly body: object; readonly isPoll?: boolean },
+): TimerClock {
+  const skipping = timeSkippings.get(runtime);
+  if (skipping === undefined || housekeepingCallbacks.has(timer.body)) return runtime;
+  return timer.isPoll === true ? skipping.pollClock : skipping.applicationClock;
+}

@@ -9,7 +9,11 @@ import { rejectUndoneKey } from '../runtime/system-undo.ts';
  * `once` retains a key by default.
  * @experimental
  */
-export const databaseLimits = { valueMaxBytes: 16_777_216, onceResultMaxBytes: 1_000_000, onceKeepMs: 2_592_000_000 } as const;
+export const databaseLimits = {
+  valueMaxBytes: 16_777_216,
+  onceResultMaxBytes: 1_000_000,
+  onceKeepMs: 2_592_000_000,
+} as const;
 
 const keyRules = new OptionTable<{ key: string }>({
   key: {

@@ -26,7 +26,8 @@ export class RunCrash {
       <A extends unknown[]>(write: (key: string, ...rest: A) => Promise<void>) =>
       (key: string, ...rest: A): Promise<void> => {
         const [type, id] = splitKey(key);
-        if (!this.#types.includes(type) || (this.writeCount += 1) !== this.#crashAt) return write(key, ...rest);
+        if (!this.#types.includes(type) || (this.writeCount += 1) !== this.#crashAt)
+          return write(key, ...rest);
         this.isRecent = true;
         applicationClockOf(cluster.system.runtime).after(1, () =>
           WorkflowNode.of(cluster).getRunRef(type, id).tell['workflow-wake'](),

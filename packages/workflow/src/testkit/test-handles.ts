@@ -54,7 +54,11 @@ export class TestHandles {
       (...given) => {
         const options = given[optionsAt ?? -1] as { timeoutMs?: number } | undefined;
         if (optionsAt !== undefined) given[optionsAt] = { ...options, timeoutMs: Infinity };
-        return this.#settle((Reflect.get(holder, name) as Call).apply(holder, given), run, options?.timeoutMs);
+        return this.#settle(
+          (Reflect.get(holder, name) as Call).apply(holder, given),
+          run,
+          options?.timeoutMs,
+        );
       };
     return Object.fromEntries(names.map((name) => [name, wrap(name)]));
   }

@@ -53,7 +53,7 @@ export class IdleScan {
       for (const one of activations.values()) if (!one.isBusy) usedMs = Math.min(usedMs, one.lastUsedMs);
     const inMs =
       usedMs + this.#passivateAfterMs * (1 + 1 / idleScansPerTimeout) - this.#runtime.monotonicMs();
-    return inMs > 0 ? [{ name: 'a passivation', dueMs: this.#runtime.wallMs() + inMs }] : [];
+    return inMs > 0 ? [{ name: 'a passivation', isPassive: true, dueMs: this.#runtime.wallMs() + inMs }] : [];
   }
 
   onSkipped(ms: number): void {

@@ -45,6 +45,8 @@ export class Reminders implements EntityRemindersContext {
   readonly expiries: ExpiryChecker;
   readonly dispatcher: Dispatcher;
   readonly scheduler: ReminderScheduler;
+  /** The earliest due time that a test has seen before it skipped time. */
+  #listedDueMs = Infinity;
 
   constructor(options: RemindersOptions) {
     this.options = options;
@@ -80,11 +82,14 @@ export class Reminders implements EntityRemindersContext {
     timeSkippings.get(options.runtime)?.sources.add(this);
   }
 
-  listDueWork(): Promise<readonly DueWork[]> {
-    return this.stores.index.listDueWork();
+  async listDueWork(): Promise<readonly DueWork[]> {
+    const work = await this.stores.index.listDueWork();
+    this.#listedDueMs = work.reduce((first, { dueMs }) => Math.min(first, dueMs), Infinity);
+    return work;
   }
 
   onSkipped(): void {
+    if (this.#listedDueMs > this.stores.index.lookaheadEndMs) return;
     this.scheduler.scheduleDueReminders();
     this.stores.index.fetchDueReminders();
   }
