@@ -63,7 +63,7 @@ export const folderImports = {
       'reminders',
       'remoting',
     ],
-    'entity-engine/queries': ['context', 'indexes', 'load', 'persistence', 'shards'],
+    'entity-engine/queries': ['collections', 'context', 'indexes', 'load', 'persistence', 'shards'],
     'entity-engine/transactions': ['deduplication', 'outbox', 'persistence', 'reminders'],
     'entity-engine/entities': [
       'codec',
@@ -101,6 +101,7 @@ export const folderImports = {
       'entities',
       'outbox',
       'persistence',
+      'queries',
       'reminders',
       'remoting',
     ],

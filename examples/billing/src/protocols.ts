@@ -14,7 +14,13 @@ export type StripeEvent =
 /** The id of a subscription is that of its customer at Stripe. */
 export const Subscription = protocol('subscription', {
   create: ask(
-    z.object({ tenant: Id, cents: z.int32().positive(), card: Id, trialEnd: z.iso.datetime() }),
+    z.object({
+      tenant: Id,
+      cents: z.int32().positive(),
+      centsPerUnit: z.int32().nonnegative().default(0),
+      card: Id,
+      trialEnd: z.iso.datetime(),
+    }),
     z.void(),
     refusals<{ exists: void }>(),
   ),
@@ -25,6 +31,12 @@ export const Subscription = protocol('subscription', {
   declined: ask<string>(),
   collected: tell<RunEnded<'paid' | 'unpaid'>>(),
   card: view<void, string>(),
+});
+
+export const Meter = protocol('meter', {
+  assign: ask(z.object({ customer: Id }), z.void()),
+  /** `units` is the meter's whole reading at the time `at`. */
+  record: ask(z.object({ units: z.int32().nonnegative(), at: z.iso.datetime() }), z.void()),
 });
 
 export type Invoice = { id: string; customer: string; cents: number };

@@ -16,7 +16,7 @@ const readJson = (c: Context) =>
     .catch(() => Promise.reject(new HTTPException(400, { message: 'The body is not valid JSON.' })));
 
 export function routes(app: App, { token, stripeSecret }: { token: string; stripeSecret: string }) {
-  const { subscriptions, tenants, deliveries, deliveryRuns, replays } = app;
+  const { subscriptions, meters, tenants, deliveries, deliveryRuns, replays } = app;
   const http = new Hono().use(bodyLimit({ maxSize: 1_000_000 }));
   http.onError((error) => (error instanceof HTTPException ? error.getResponse() : errorResponse(error)));
 
@@ -39,6 +39,14 @@ export function routes(app: App, { token, stripeSecret }: { token: string; strip
   });
   http.delete('/subscriptions/:id', async (c) => {
     await reliable(subscriptions.get(c.req.param('id'))).ask.cancel();
+    return c.body(null, 204);
+  });
+  http.put('/meters/:id', async (c) => {
+    await reliable(meters.get(c.req.param('id'))).ask.assign(await readJson(c));
+    return c.body(null, 204);
+  });
+  http.post('/meters/:id/readings', async (c) => {
+    await reliable(meters.get(c.req.param('id'))).ask.record(await readJson(c));
     return c.body(null, 204);
   });
   http.put('/tenants/:tenant/endpoints/:id', async (c) => {

@@ -1,13 +1,16 @@
 // A customer's subscription. Each month, one transaction writes the invoice, starts its collection and tells the tenant.
 
-import { type ContextOf, durable, message, refuse } from '@actor/core';
+import { type ContextOf, durable, live, message, refuse } from '@actor/core';
 import { Collect, Subscription, Tenant } from './protocols.ts';
 import type { Services } from './services.ts';
+import { Usage } from './usage.ts';
 
 const initial = (_: Services) => ({
   status: 'new' as 'new' | 'active' | 'cancelled',
   tenant: '',
   cents: 0,
+  centsPerUnit: 0,
+  billedUnits: 0,
   card: '',
   cardAtMs: 0,
   billingDay: 0,
@@ -22,9 +25,19 @@ const sql = (ctx: Context, text: string, values: unknown[]) =>
 const publish = (ctx: Context, type: string, data: object = {}) =>
   ctx.outbox(Tenant, ctx.state.tenant).tell.publish({ type, data: { customer: ctx.entityId, ...data } });
 
-function bill(ctx: Context) {
+/** The total never rewinds, so a late reading or a correction lands on the next invoice. */
+async function takeUnbilledUnits(ctx: Context): Promise<number> {
+  if (ctx.state.centsPerUnit === 0) return 0;
+  const { units } = await live(ctx.entities(Usage).get(ctx.entityId)).totals().get();
+  const unbilled = Math.max(0, units - ctx.state.billedUnits);
+  ctx.state.billedUnits += unbilled;
+  return unbilled;
+}
+
+async function bill(ctx: Context) {
   const { state, entityId: customer } = ctx;
-  const { tenant, cents } = state;
+  const { tenant } = state;
+  const cents = state.cents + state.centsPerUnit * (await takeUnbilledUnits(ctx));
   const id = `${customer}-${++state.invoiceCount}`;
   state.openInvoices.add(id);
   sql(ctx, 'insert into public.invoice (id, tenant, cents) values ($1, $2, $3)', [id, tenant, cents]);
@@ -51,10 +64,10 @@ export const subscription = durable(Subscription, {
       ctx.remind('trial', { at }, message('activate'));
       publish(ctx, 'subscription.created');
     },
-    activate(ctx) {
+    async activate(ctx) {
       // `31L` is the 31st, or the last day of a shorter month.
       ctx.remind('monthly', { cron: `0 0 ${ctx.state.billingDay}L * *` }, message('renew'));
-      bill(ctx);
+      await bill(ctx);
     },
     renew: bill,
     cancel,

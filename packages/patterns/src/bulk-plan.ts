@@ -42,7 +42,7 @@ export interface Plan {
   readonly runId?: string;
   readonly startedBy?: string | undefined;
   readonly label?: string | undefined;
-  /** True if the run recounts all entities. */
+  /** Set by 4187d223 for a run that recounts a total. */
   readonly isRecount?: boolean;
 }
 

@@ -35,4 +35,4 @@ export type {
 export type { HoldOptions, Semaphore, SemaphoreHandle, SemaphoreOptions } from './semaphore.ts';
 export type { SemaphoreStatus } from './slots.ts';
 export type { Versioned } from './stored-value.ts';
-export { type GroupMessages, type Total, total, type TotalOptions } from './total.ts';
+export { type Correction, type GroupMessages, type Total, total, type TotalOptions } from './total.ts';

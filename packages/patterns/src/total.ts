@@ -1,8 +1,7 @@
 // Defines sums over the entities of a group. A group's `current` sums are those of the members' stored states. Its
-// `cumulative` sums are those of the shares that the members' ledgers have for it, and of the settled shares.
+// `cumulative` sums are those of the differences that members have reported, and of the operators' corrections.
 //
-// A member reports its values, not their changes, so any report makes up for earlier ones that are missing.
-// total-reporter.ts sends the reports, and total-group.ts adds them up.
+// total-reporter.ts sends the reports, total-group.ts adds them up, and total-recount.ts finds what no report has said.
 
 import {
   type Actor,
@@ -16,7 +15,7 @@ import {
   view,
   type ViewSpec,
 } from '@actor/core';
-import { optionRules as rules, OptionTable } from '@actor/core/plugin';
+import { optionRules as rules, OptionTable, upgradeHint } from '@actor/core/plugin';
 import { checkingSchema } from './stored-value.ts';
 
 /**
@@ -40,20 +39,11 @@ export interface TotalOptions<S = unknown, C extends string = string, U extends 
   /**
    * When a cumulative value counts as reset. Its group then keeps the sum so far, and the value counts again from zero.
    * With `decrease`, that is whenever the value falls, as for a Prometheus counter. With `zero`, it is when a handler
-   * sets the value to zero, and any other decrease is subtracted as a correction.
-   * @defaultValue 'zero'
+   * sets the value to zero, and any other decrease is subtracted.
+   * @defaultValue none: `cumulative` requires it
    */
   readonly resetOn?: 'zero' | 'decrease' | undefined;
-  /**
-   * How long a restore can correct what an entity has added before it moved or was deleted, in milliseconds. An import
-   * of an older export warns if the entity may count twice.
-   * @defaultValue 7_776_000_000
-   */
-  readonly keepMs?: number | undefined;
 }
-
-const defaultKeepMs = 90 * 86_400_000;
-export const keepMsOf = ({ options }: AnyTotal): number => options.keepMs ?? defaultKeepMs;
 
 const functionsRule = rules.that(
   (value) =>
@@ -63,28 +53,44 @@ const functionsRule = rules.that(
   'an object of functions',
 );
 
-const totalOptions: OptionTable<TotalOptions> = new OptionTable(
+/** Returns the names of a total's sums. */
+export const namesOf = ({ current, cumulative }: TotalOptions): readonly string[] =>
+  ['count'].concat(Object.keys(current ?? {}), Object.keys(cumulative ?? {}));
+
+const totalOptions: OptionTable<TotalOptions, 'resetOn'> = new OptionTable(
   {
     by: { rule: rules.callable, required: true },
     current: { rule: functionsRule, default: {} },
     cumulative: { rule: functionsRule, default: {} },
-    resetOn: { rule: rules.oneOf('zero', 'decrease'), default: 'zero' },
-    keepMs: { rule: rules.whole(1), default: defaultKeepMs },
+    resetOn: { rule: rules.oneOf('zero', 'decrease') },
   },
   {
-    together({ current, cumulative }) {
-      const names = ['count', ...Object.keys(current), ...Object.keys(cumulative)];
-      return {
-        current:
-          new Set(names).size < names.length && 'and cumulative need different names, other than "count"',
-      };
-    },
+    removed: { keepMs: 'totals' },
+    together: (options) => ({
+      current:
+        new Set(namesOf(options)).size < namesOf(options).length &&
+        'and cumulative need different names, other than "count"',
+      resetOn:
+        options.resetOn === undefined &&
+        Object.keys(options.cumulative).length > 0 &&
+        `is required with cumulative: pass 'decrease' or 'zero', and ${upgradeHint('totals')}`,
+    }),
   },
 );
 
-/** The view of a group's entity. `count` is the number of its members. */
+/** A change that an operator makes to the cumulative sums of a group. */
+export interface Correction<N extends string = string> {
+  /** What to add to each sum. A negative amount lowers it. */
+  readonly add: Readonly<Partial<Record<N, number>>>;
+  readonly reason: string;
+}
+
+/** The messages of a group's entity. */
 export type GroupMessages<N extends string> = {
+  /** The sums. `count` is the number of members. */
   totals: ViewSpec<void, Record<N | 'count', number>, object, false>;
+  /** Stores the correction in the group's collection `corrections`, with its time and its operator. */
+  correct: AskSpec<Correction<N>, void>;
 };
 
 /** A total over entities with the state `S`. It is also the protocol of its groups. */
@@ -93,51 +99,53 @@ export interface Total<S = never, N extends string = never> extends Protocol<Gro
   readonly options: TotalOptions<S>;
 }
 
-export type Values = Record<string, number>;
-export type Sums = { current: Values; cumulative: Values };
+export type Values = Readonly<Record<string, number>>;
 
-/** A member's contribution to one group, summed over all periods in which it has belonged to that group. */
+/**
+ * 4187d223 adds the `amounts` of a share, less those that it has seen under the same `id`. A share with a new id is
+ * therefore a difference for both releases.
+ */
 export interface Share {
   readonly id: string;
   readonly group: string;
-  /** The number of the move with which the member last joined the group. */
   readonly move: number;
   readonly amounts: Values;
-  /** The member's last cumulative values in the group. */
-  readonly readings: Values;
-  /** Set if the ledger hasn't seen the member join, so that the group may have counted it without a share. */
-  readonly isInferred?: true;
+  /** The member's cumulative values. A ledger's share has them only if 4187d223 has written and reported it. */
+  readonly readings?: Values;
+  /** Set if the member had no ledger, so that df220638 may have counted its readings. */
+  readonly isInferred?: boolean;
 }
 
-export interface ShareReport {
+export interface Report {
   readonly member: string;
   readonly share: Share;
-  /** The member's current values, if it is in the group. */
-  readonly current?: Values;
-  /** Set if the member's ledger drops the share, or is deleted. */
+  /** The member's current values, unless it has left the group. */
+  readonly current?: Values | undefined;
+  /** Absent if the share is one of 4187d223, whose amounts are a running total. */
+  readonly isDifference?: true;
+  /** Set if no later report has this share. */
   readonly isSettled?: true;
-  /** Set if the member has left the group earlier. Such a report doesn't bring back a deleted group. */
+  /** Set if the share's amounts have been reported before. */
   readonly isRepeat?: true;
 }
 
-/** A report that df220638 has left in an outbox. Its cumulative values are the member's readings. */
-export interface Report extends Sums {
-  readonly member: string;
-  /** The cumulative values with which the member has joined. They are zero if no report says otherwise. */
-  readonly baseline?: Values;
-  readonly hasLeft?: true;
-}
+/** The report of df220638. `cumulative` has the member's readings, and `baseline` those with which it has joined. */
+type Readings = Record<'current' | 'cumulative', Values> & {
+  member: string;
+  baseline?: Values;
+  hasLeft?: true;
+};
+/** The key of a member's item in its group, and the id of its last share. */
+type Listed = { readonly key: string; readonly shareId: string | undefined };
 
-export type SweepPosition = { readonly of: 'shares' | 'members'; readonly after?: string | undefined };
-/** `startMs` tells apart the sweeps of concurrent recounts. */
-type Sweep = SweepPosition & { readonly startMs: number };
-
+/** The last three belong to a recount of 4187d223, and have no effect. */
 export type AllGroupMessages = GroupMessages<string> & {
-  report: TellSpec<Report>;
-  reportShare: TellSpec<ShareReport>;
+  reportShare: TellSpec<Report>;
   applyBuffer: TellSpec<void>;
+  dropMember: AskSpec<Listed, void>;
+  report: TellSpec<Readings>;
   finishRecount: AskSpec<void, void>;
-  sweep: TellSpec<Sweep>;
+  sweep: TellSpec<unknown>;
   isSweeping: ViewSpec<void, boolean, object, false>;
 };
 
@@ -149,27 +157,41 @@ const totalsSchema = checkingSchema<Values>((totals) =>
     : 'expected an object of integers with a count',
 );
 
+const correctionSchema = (names: readonly string[]) =>
+  checkingSchema<Correction>((correction) => {
+    const { add = {}, reason } = Object(correction) as Partial<Correction>;
+    if (typeof reason !== 'string' || !/\S/.test(reason))
+      return 'reason: expected a string that is not blank';
+    const isValid = ([name, one]: [string, unknown]) => names.includes(name) && Number.isSafeInteger(one);
+    if (Object.keys(add ?? {}).length > 0 && Object.entries(add).every(isValid)) return undefined;
+    return `add: expected integers for the cumulative values (${names.join(', ')})`;
+  });
+
 /**
  * Defines exact sums and counts over groups of entities. Pass it to {@link manyEntities}. A total lags by up
  * to a minute.
  * @param name - The entity type of the groups. Their data is stored under this name.
  * @param _members - The entity whose states are summed. It only provides their type.
  * @example
- * const Usage = total('usage', meter, { by: (state) => state.tenant, cumulative: { wh: (state) => state.wh } });
+ * const Usage = total('usage', meter, { by: (state) => state.tenant, current: { amps: (state) => state.amps } });
  */
 export function total<M extends Messages, S, A, C extends string = never, U extends string = never>(
   name: string,
   _members: Actor<M, S, A>,
-  options: TotalOptions<NoInfer<S>, C, U>,
+  options: TotalOptions<NoInfer<S>, C, U> &
+    NoInfer<[U] extends [never] ? unknown : { readonly resetOn: 'zero' | 'decrease' }>,
 ): Total<S, C | U> {
+  const read = totalOptions.read(options as TotalOptions);
   const Group = protocol<AllGroupMessages>(name, {
     totals: view(undefined, totalsSchema),
-    report: tell<Report>(),
-    reportShare: tell<ShareReport>(),
+    correct: ask<Correction>(correctionSchema(Object.keys(read.cumulative))),
+    reportShare: tell<Report>(),
     applyBuffer: tell(),
+    dropMember: ask<Listed>(),
+    report: tell<Readings>(),
     finishRecount: ask(),
-    sweep: tell<Sweep>(),
+    sweep: tell<unknown>(),
     isSweeping: view<void, boolean>(),
   });
-  return { ...Group, options: totalOptions.read(options as TotalOptions) };
+  return { ...Group, options: read };
 }

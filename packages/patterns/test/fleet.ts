@@ -50,4 +50,5 @@ export const Usage = total('usage', device, {
   by: (state) => state.tenant,
   current: { amps: (state) => state.amps },
   cumulative: { wh: (state) => state.wh },
+  resetOn: 'zero',
 });

@@ -2,7 +2,7 @@ import { test } from 'vitest';
 import { seeds } from '../../testkit/test/seeds.ts';
 import { checkBulkCall, endings } from './bulk-model.ts';
 import { checkTotal } from './total-model.ts';
-import { checkRepairs } from './total-repair-model.ts';
+import { checkRestores } from './total-restore-model.ts';
 
 const range = { first: 1, count: 18, always: 1 };
 
@@ -16,6 +16,6 @@ test.each(seeds(range))('a total is exact through moves, deletions and faults (s
 );
 
 test.each(seeds({ first: 1, count: 40, always: 1 }))(
-  'a recount makes a total exact after restores, resets and rollbacks (seed %i)',
-  (seed) => checkRepairs(seed),
+  'a total is exact through restores, outages and rollbacks, without a recount by hand (seed %i)',
+  (seed) => checkRestores(seed),
 );

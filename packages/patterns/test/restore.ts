@@ -14,31 +14,28 @@ export async function exportLines(cluster: ClusterManager, type: string, id: str
   return texts;
 }
 
-/** Exports an entity, and resolves with a function that restores it and resolves with the import's warnings. */
+/** Exports an entity, and resolves with a function that restores it. */
 export async function exportEntity(cluster: ClusterManager, type: string, id: string) {
   const texts = await exportLines(cluster, type, id);
-  const exportedMs = cluster.system.runtime.wallMs();
   const recordOf = (text: string) => (JSON.parse(text) as { record: string }).record;
   const isEntity = (text: string) => Number(recordOf(text) === 'entity');
   const lines = texts
     .filter((text) => recordOf(text) !== 'message')
     .toSorted((a, b) => isEntity(a) - isEntity(b))
     .map((text, at) => ({ number: at + 2, position: at + 1, text }));
-  return async (node = cluster): Promise<readonly string[]> => {
+  return async (node = cluster): Promise<void> => {
     const attempt = {
       exportId: 'export',
-      exportedMs,
       digest: 'digest',
       attemptId: `attempt-${++attempts}`,
       isCheck: false,
     };
-    const { problem, warnings = [] } = await node.importBatch({
+    const { problem } = await node.importBatch({
       ...attempt,
       entity: { type, id },
       replace: true,
       lines,
     });
     if (problem !== undefined) throw new Error(JSON.stringify(problem));
-    return warnings;
   };
 }

@@ -35,8 +35,7 @@ async function change({ random, call, until }: Sim, meter: Meter): Promise<numbe
     return wh;
   }
   if (kind === 'amps') await send('change', { amps: (meter.amps = random.below(32)) });
-  else if (kind === 'fail')
-    await expect(send('record', { tenant: random.pick(tenants), wh: 0.5 })).rejects.toThrow(/an integer/);
+  else if (kind === 'fail') for (const amps of [0.5, meter.amps]) await send('change', { amps });
   else {
     await random.pick([
       () => send('erase'),
@@ -72,7 +71,7 @@ export function checkTotal({
     });
     await Promise.all([using, sim.disrupt(2, 8_000 + size * 10)]);
 
-    // The last reports fail for a while, and no later change makes up for them.
+    // The total's functions fail for a while, which the last reports don't need.
     isBroken = true;
     await sim.disrupt(1, 20_000);
     isBroken = false;

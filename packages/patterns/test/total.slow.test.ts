@@ -1,9 +1,10 @@
 import { defineApp } from '@actor/cluster';
-import { ask, type ContextOf, durable, live, protocol } from '@actor/core';
+import { ask, type ContextOf, durable, live, protocol, withHeaders } from '@actor/core';
 import { type TestCluster, testCluster } from '@actor/testkit';
 import { expect, test } from 'vitest';
-import { callEveryMatch, manyEntities, total } from '../src/index.ts';
+import { manyEntities, total } from '../src/index.ts';
 import { device, index, Usage } from './fleet.ts';
+import { exportLines } from './restore.ts';
 
 const hostWith = (usage: typeof Usage) =>
   defineApp((cluster) => {
@@ -12,7 +13,7 @@ const hostWith = (usage: typeof Usage) =>
       meters,
       meter: meters.get('m').as(meters.protocol).ask,
       plain: cluster.entities(device.protocol),
-      recounts: callEveryMatch(cluster, meters, { name: 'recount', call: 'recount' }),
+      cluster,
       totals: (tenant: string) => live(meters.totals.usage.get(tenant)).totals().get(),
     };
   });
@@ -74,35 +75,62 @@ test('an expiry can be read and removed', () =>
     expect(await app.meters.exists('m')).toBe(true);
   }));
 
-test('a fraction is rejected', () =>
-  simulate(async ({ app }) => {
-    await expect(app.meter.record({ tenant: 'acme', wh: 0.1 })).rejects.toThrow(
-      /usage.wh must be an integer/,
-    );
+test('a fraction leaves the last values in the total, and health names its meter until it is repaired', () =>
+  simulate(async ({ app, sleep }) => {
+    await app.meter.record({ tenant: 'acme', wh: 5 });
+    await app.meter.change({ wh: 5.5 });
+    await app.meters.get('other').ask.record({ tenant: 'acme', wh: 1 });
+    await sleep(61_000);
+    expect(await app.totals('acme')).toEqual({ count: 2, amps: 0, wh: 6 });
+    expect(app.cluster.health().warnings?.join()).toMatch(/device\/m \(usage.wh must be an integer/);
+    await app.meter.change({ wh: 7 });
+    await sleep(61_000);
+    expect(await app.totals('acme')).toEqual({ count: 2, amps: 0, wh: 8 });
+    expect(app.cluster.health().warnings).toBeUndefined();
   }, /must be an integer/));
 
-test('a total catches up without a further change, after its reminder has failed for an hour', async () => {
-  let isBroken = false;
-  const flaky = total('usage', device, {
-    by: (state) => state.tenant,
-    current: { amps: (state) => (isBroken ? Number.NaN : state.amps) },
-    cumulative: { wh: (state) => state.wh },
+test("a deletion and a report call none of the total's functions", async () => {
+  let calls = 0;
+  const usage: typeof Usage = {
+    ...Usage,
+    options: { ...Usage.options, by: ({ tenant }) => (calls++, tenant) },
+  };
+  await testCluster({ host: hostWith(usage), standalone: true }, async ({ app, sleep }) => {
+    for (const id of ['reported', 'deleted']) await app.meters.get(id).ask.record({ tenant: 'acme', wh: 5 });
+    await app.totals('acme');
+    await app.meters.get('deleted').ask.record({ tenant: 'acme', wh: 2 });
+    await app.meters.get('reported').ask.record({ tenant: 'acme', wh: 1 });
+    calls = 0;
+    await app.meters.delete('deleted');
+    await sleep(61_000);
+    await app.meters.delete('reported');
+    await sleep(1_000);
+    expect([calls, await app.totals('acme')]).toEqual([0, { count: 0, amps: 0, wh: 13 }]);
   });
-  await testCluster(
-    { host: hostWith(flaky), standalone: true, expectedErrors: [/NaN/] },
-    async ({ app, sleep }) => {
-      await app.meter.record({ tenant: 'acme', wh: 5 });
-      isBroken = true;
-      await sleep(3_600_000);
-      expect((await app.totals('acme')).wh).toBe(0);
-      isBroken = false;
-      await sleep(61_000);
-      expect((await app.totals('acme')).wh).toBe(5);
-    },
-  );
 });
 
-test('a recount adds the entities that are older than the total, also those with an expiry', () =>
+test('a correction changes a sum, and is stored with its reason', () =>
+  simulate(async ({ app, sleep }) => {
+    await app.meter.record({ tenant: 'acme', wh: 500 });
+    const group = withHeaders(app.meters.totals.usage.get('acme'), { operator: 'ada' }).ask;
+    await group.correct({ add: { wh: -200 }, reason: 'A wrong reading' });
+    for (const wrong of [{ add: { amps: 1 } }, { add: { wh: 0.5 } }, { add: {} }, { reason: ' ' }])
+      await expect(group.correct({ add: { wh: 1 }, reason: 'why', ...wrong })).rejects.toThrow(/expected/);
+    await sleep(61_000);
+    expect(await app.totals('acme')).toEqual({ count: 1, amps: 0, wh: 300 });
+    const lines = await exportLines(app.cluster, 'usage', 'acme');
+    expect(lines.filter((line) => line.includes('"collection":"corrections"'))).toEqual([
+      expect.stringMatching(/{"add":{"wh":-200},"reason":"A wrong reading","atMs":\d+,"by":"ada"}/),
+    ]);
+  }));
+
+test('cumulative requires resetOn', () => {
+  // @ts-expect-error -- The compiler requires it too.
+  const define = () => total('usage', device, { by: () => '', cumulative: { wh: ({ wh }) => wh } });
+  expect(define).toThrow(/resetOn.* is required with cumulative/);
+});
+
+test('a new total counts the entities that are older than it, also those with an expiry', () =>
   testCluster(
     {
       host: defineApp((cluster) => cluster.entities(device, { index })),
@@ -112,8 +140,6 @@ test('a recount adds the entities that are older than the total, also those with
       for (const id of ['a', 'b']) await sim.app.get(id).ask.record({ tenant: 'acme', wh: 5 });
       await sim.app.get('b').ask.endsIn(100_000);
       const { app } = await sim.deploy(host);
-      for (const id of ['once', 'twice']) await app.recounts.get(id).run({ where: {} });
-      await sim.drainOutbox();
       expect(await app.totals('acme')).toEqual({ count: 2, amps: 0, wh: 10 });
       await sim.sleep(100_000);
       expect(await app.totals('acme')).toEqual({ count: 1, amps: 0, wh: 10 });
@@ -122,7 +148,7 @@ test('a recount adds the entities that are older than the total, also those with
 
 test.each([
   ['start', { onStart: () => JSON.parse('{') }, Usage.options.by, 12],
-  ['be measured', {}, (state: { wh: number }) => (state.wh > 0 ? JSON.parse('{') : undefined), 10],
+  ['be measured', {}, (state: { wh: number }) => (state.wh > 0 ? JSON.parse('{') : undefined), 12],
 ])("a meter that can't %s is deleted, or expires, and leaves its total", (_, broken, by, wh) =>
   simulate(async (sim) => {
     const meters = ['deleted', 'expired'].map((id) => sim.app.meters.get(id).ask);
@@ -131,7 +157,7 @@ test.each([
     await sim.sleep(61_000);
     await sim.app.meters.get('deleted').ask.record({ tenant: 'acme', wh: 2 });
     const member = { ...device, definition: { ...device.definition, ...broken } };
-    const usage = total('usage', device, { ...Usage.options, by }) as typeof Usage;
+    const usage = { ...Usage, options: { ...Usage.options, by } } as typeof Usage;
     const { app } = await sim.deploy(
       defineApp((cluster) => manyEntities(cluster, member, { index, totals: { usage } })),
     );
@@ -145,7 +171,7 @@ test.each([
 const withoutTotals = defineApp((cluster) => manyEntities(cluster, device, { index }));
 
 test('an entity that stored a fraction before it had a total can be called and repaired', () =>
-  testCluster({ host: withoutTotals, standalone: true }, async (sim) => {
+  testCluster({ host: withoutTotals, standalone: true, expectedErrors: [/an integer/] }, async (sim) => {
     await sim.app.get('m').ask.change({ tenant: 'acme', amps: 0.5, wh: 0.5 });
     const { app } = await sim.deploy(host);
     await app.meter.endsIn(null);
@@ -169,8 +195,13 @@ test('an expiry can be removed, and otherwise happens, after a rollback to code 
     expect(await sim.app.meters.exists('kept')).toBe(true);
   }));
 
-test.each(['\ud800', 'a'.repeat(257)])("a handler can't join a group with an invalid id (%#)", (tenant) =>
-  simulate(({ app }) => expect(app.meter.change({ tenant })).rejects.toThrow(/usage.by/), /usage.by/),
+test.each(['\ud800', 'a'.repeat(257)])("an entity can't join a group with an invalid id (%#)", (tenant) =>
+  simulate(async ({ app, sleep }) => {
+    await app.meter.change({ tenant });
+    await sleep(61_000);
+    expect(await app.meters.totals.usage.count()).toBe(0);
+    expect(app.cluster.health().warnings?.join()).toMatch(/usage.by must return/);
+  }, /usage.by/),
 );
 
 const Account = protocol('account', { add: ask<number>(), forgetAll: ask() });

@@ -108,16 +108,10 @@ export function testMeters({ node, observed }: ArchiveCopy, release: string): vo
   });
 
   test('a member that is restored from an export returns to its earlier group', async () => {
-    await recount('moved');
     await expectTotals({ a: { count: 0, wh: 100 }, b: { count: 1, wh: 0 } });
     const file = observed.meterExportFile ?? expect.unreachable();
     await importFile(node().cluster, file, { type: 'meter', id: 'moved', replace: true });
-    await node().meters.recounts.get('restored').run({ where: {} }, longTimeout);
+    await expectTotals({ a: { count: 1, wh: 100 }, b: { count: 0, wh: 0 } });
     expect(await update('moved', {})).toEqual({ tenant: 'a', wh: 100 });
-    // An export of df220638 doesn't say which readings the group has counted already.
-    await expectTotals({
-      a: { count: 1, ...(release !== 'df220638' && { wh: 100 }) },
-      b: { count: 0, wh: 0 },
-    });
   });
 }

@@ -25,6 +25,7 @@ function host({ core, patterns, workflow }: Packages, cluster: ClusterManager, l
     by: ({ tenant }) => tenant,
     current: { amps: ({ amps }) => amps },
     cumulative: { wh: ({ wh }) => wh },
+    resetOn: 'zero',
   });
   const index = { fields: ({ tenant }: Meter) => ({ tenant }), lists: [['tenant']] } as const;
   const meters = patterns.manyEntities(cluster, meter, { ...few, index, totals: { usage } });
@@ -151,8 +152,12 @@ test.each(seeds({ first: 1, count: 2 }))(
         await simulation.settle(node.app.cluster.start());
         await simulation.runUntil(() => node.app.cluster.health().ready);
         await use();
+        // A mixed cluster serves reads too.
+        await call((app) => app.totals('x'));
       }
       await simulation.advance(65_000);
+      // The previous release's recount must not take the other release's reports for stale ones.
+      await call((app) => app.recounts.get(`all-${round}`).run({ where: {} }));
       await expectExactTotals();
       await use();
     }
@@ -160,7 +165,6 @@ test.each(seeds({ first: 1, count: 2 }))(
     await call((app) => app.cluster.upgrade());
     await use();
     for (const last of [round - 1, round]) await call((app) => app.raises.undo(`r${last}`));
-    await call((app) => app.recounts.get('all').run({ where: {} }));
     await simulation.advance(90_000);
     await expectExactTotals();
     expect(await call((app) => app.totals('fixed'))).toEqual({ count: 5, amps: 0, wh: 0 });

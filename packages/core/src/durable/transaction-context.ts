@@ -47,6 +47,14 @@ export interface TransactionHost extends ContextOwner {
  */
 export const hasStoredState = (ctx: object): boolean => (ctx as TransactionContext).hasStoredState;
 
+/**
+ * Calls the listener before the entity's next handler starts, unless the transaction of this `ctx` is rolled back. After
+ * that call, only the end of the activation can undo the transaction. The listener must not throw.
+ * @experimental
+ */
+export const onAccept = (ctx: object, listener: () => void): void =>
+  (ctx as TransactionContext).onAccept(listener);
+
 export class TransactionContext
   extends BaseContext
   implements DurableContext<Messages, unknown, unknown, unknown, unknown>
@@ -97,6 +105,11 @@ export class TransactionContext
 
   get hasStoredState(): boolean {
     return this.#transaction.store.hasState;
+  }
+
+  onAccept(listener: () => void): void {
+    this.#transaction.requireRunning();
+    this.#transaction.addOutput({ onAccept: listener });
   }
 
   record(event: unknown): void {

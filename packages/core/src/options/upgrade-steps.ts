@@ -24,6 +24,7 @@ export const upgradeSteps = {
   branches: 'Expect a run to finish its branches',
   runIds: 'Reuse a run id with replace',
   stepCalls: 'Give a key to the calls of a step',
+  totals: 'Say how a total recognizes a reset',
 } as const;
 
 export type UpgradeStep = keyof typeof upgradeSteps;

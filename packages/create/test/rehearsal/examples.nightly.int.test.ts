@@ -178,6 +178,7 @@ test('a total with unsent reports, and a bulk call in progress', async () => {
     const usage = total('usage', device, {
       by: ({ wh }) => (wh > 0 ? 'all' : undefined),
       cumulative: { wh: ({ wh }) => wh },
+      resetOn: 'zero',
     });
     const devices = manyEntities(cluster, device, {
       index: { fields: ({ wh }) => ({ wh }) },

@@ -291,13 +291,19 @@ test('an import that its check rejects, and an interrupted restore of one entity
   expect(await bank.balances(ann, bob)).toEqual([70, 30]);
 });
 
-test("the summary has each warning of the hook `beforeRestore` once, which gets the file's age", async () => {
+test('the hook `refuseReplace` stops an import of many entities before it writes anything', async () => {
   const bank = new Bank();
+  await bank.import([account(ann, 5), account(bob, 1)]);
   bank.payeeHooks = {
-    beforeRestore: async ({ ageMs, warn }) => warn(`${Math.round(ageMs / 3_600_000)} hours old`),
+    refuseReplace: (exported, stored) =>
+      JSON.stringify(exported) === JSON.stringify(stored) ? undefined : 'no',
   };
-  const { warnings } = await bank.import([account(bob, 1), account('payee/eve', 2)], replace);
-  expect(warnings).toEqual(['25 hours old']);
+  await expect(bank.import([account(ann, 6), account(bob, 2)], replace)).rejects.toThrow(
+    "can't be replaced: no",
+  );
+  expect(await bank.balances(ann, bob)).toEqual([5, 1]);
+  await bank.import([account(ann, 6), account(bob, 1)], replace);
+  expect(await bank.balances(ann, bob)).toEqual([6, 1]);
 });
 
 test('the binary data of an imported message counts its own length', async () => {

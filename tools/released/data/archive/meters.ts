@@ -12,7 +12,11 @@ const meter = durable(protocol('meter', { update: ask<Partial<State>, State>() }
 });
 
 export function hostMeters(cluster: ClusterManager) {
-  const usage = total('usage', meter, { by: ({ tenant }) => tenant, cumulative: { wh: ({ wh }) => wh } });
+  const usage = total('usage', meter, {
+    by: ({ tenant }) => tenant,
+    cumulative: { wh: ({ wh }) => wh },
+    resetOn: 'zero',
+  });
   const meters = manyEntities(cluster, meter, {
     shards: 2,
     index: { fields: ({ tenant }) => ({ tenant }), lists: [['tenant']] },

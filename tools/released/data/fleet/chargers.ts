@@ -60,6 +60,7 @@ export function hostChargers(cluster: ClusterManager, environment: Environment) 
       by: ({ site }) => site,
       current: { amps: ({ amps }) => amps },
       cumulative: { wh: ({ wh }) => wh },
+      resetOn: 'zero',
     });
   const chargers = manyEntities(
     environment.version < 3 ? withoutGroups(cluster, 'late-usage') : cluster,

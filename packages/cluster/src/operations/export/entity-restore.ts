@@ -16,6 +16,16 @@ import { decodeState, outboxMetadataOf, partsOf, type StoredType } from './store
 
 type Attempt = Pick<ImportRequest, 'attemptId' | 'replacesMessages'>;
 
+/** What the hook `beforeRestore` adds to the restored entity. */
+export interface RestoreAdditions {
+  readonly addedItems: readonly ItemChange[];
+  /** The names of reminders that are due at once, which are also the names of their messages. */
+  readonly addedReminders: readonly string[];
+}
+
+/** The size that counts towards the limit of an entity's reminders, as for its expiry. */
+const addedReminderBytes = 120;
+
 const tokenPrefixOf = (attemptId: string): string => `${writeTokenPrefix}${attemptId}:`;
 
 /** Returns the write token of a restore. It names the attempt, and differs from that of any other write. */
@@ -38,14 +48,15 @@ export function isRestoredBy(
   }
 }
 
-/** Throws if the hook `refuseRestore` objects to replacing the stored state with the record's. */
+/** Throws if the hook `refuseRestore` or `refuseReplace` objects to replacing the stored state with the record's. */
 export function requireRestorable(
   type: StoredType,
   encoder: EntityEncoder,
   record: EntityRecord,
   stored: StoredState,
+  isAlone: boolean,
 ): void {
-  const refuse = type.config.hooks?.refuseRestore;
+  const refuse = type.config.hooks?.[isAlone ? 'refuseRestore' : 'refuseReplace'];
   if (refuse === undefined) return;
   let current: unknown;
   try {
@@ -55,7 +66,8 @@ export function requireRestorable(
   }
   const exported = encoder.encodeParts(record, () => []);
   const why = refuse(decodeState(type, record.id, exported)?.state, current);
-  if (why !== undefined) throw new Error(`${encoder.key} can't be restored by itself: ${why}`);
+  if (why !== undefined)
+    throw new Error(`${encoder.key} can't be ${isAlone ? 'restored by itself' : 'replaced'}: ${why}`);
 }
 
 /** Resolves with the entity's reminder record after the write. */
@@ -63,12 +75,17 @@ export async function restoreEntity(
   type: StoredType,
   encoder: EntityEncoder,
   record: EntityRecord,
-  options: Attempt & { readonly writer: KeyWriter; readonly addedItems: readonly ItemChange[] },
+  options: Attempt & RestoreAdditions & { readonly writer: KeyWriter },
 ): Promise<StateTimes | undefined> {
-  const { writer, addedItems, attemptId, replacesMessages = false } = options;
+  const { writer, addedItems, addedReminders, attemptId, replacesMessages = false } = options;
   const { typeStore, runtime } = type;
   const { stored } = writer;
-  const times = encoder.timesOf(encoder.decodeReminders(record), stored.times);
+  const reminders = new Map(encoder.decodeReminders(record));
+  for (const message of addedReminders) {
+    const course = { dueMs: runtime.wallMs() };
+    reminders.set(message, { token: newMessageId(runtime), message, bytes: addedReminderBytes, course });
+  }
+  const times = encoder.timesOf(reminders, stored.times);
   // The entity must still know which waiting messages it has handled, or they would be delivered a second time. But it
   // must not skip those that the file inserts again, so they then leave their queues instead.
   let handled = readHandled(type, stored);

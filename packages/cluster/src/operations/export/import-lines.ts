@@ -61,7 +61,6 @@ export async function runConcurrently(
 export class ImportTally {
   readonly uncountedTypes: string[] = [];
   readonly obsoleteParts: EntityKey[] = [];
-  readonly warnings: Set<string> = new Set();
   #repeated = 0;
   readonly #omitted = new Map<string, number>();
   readonly #counts = {
@@ -82,7 +81,6 @@ export class ImportTally {
       uncountedTypes,
       parts,
       obsoleteParts,
-      ...(this.warnings.size > 0 && { warnings: [...this.warnings] }),
     };
   }
 

@@ -45,7 +45,6 @@ export function requireImportRequest(request: Partial<ImportRequest>): ImportReq
       digest,
       attemptId,
     ].every(isToken),
-    'exportedMs: must be a number.': request.exportedMs === undefined || Number.isFinite(request.exportedMs),
     'entity: must have a type and an id.':
       entity === undefined || (isText(entity?.type) && isText(entity.id)),
     'replace and isCheck must be true or false.':

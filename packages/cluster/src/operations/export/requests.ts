@@ -52,8 +52,6 @@ export interface ImportRequest {
   readonly exportId: string;
   /** The `outlines` of the file's header. A type whose state has changed since without a step is rejected. */
   readonly outlines?: ExportPage['outlines'] | undefined;
-  /** The `createdAt` of the file's header, in milliseconds since the epoch. */
-  readonly exportedMs?: number | undefined;
   /** A hash of the file's records, with which the node detects that a resumed import has another file. */
   readonly digest: string;
   /** A random id that is the same for all batches of one attempt. */
@@ -114,8 +112,6 @@ export interface ImportResult {
     | undefined;
   /** The entity types whose stores can't count their states at the `end`. */
   readonly uncountedTypes?: readonly string[] | undefined;
-  /** Says what the restored entities may leave wrong elsewhere. A check has no warnings. */
-  readonly warnings?: readonly string[] | undefined;
   /** The entity types whose import `abandon` has ended. */
   readonly abandonedTypes?: readonly string[] | undefined;
   /** Set if `sweep` must be continued. */

@@ -6,6 +6,7 @@ import { decodeItem, encodeItem } from '../../entity-engine/collections/item-for
 import { ItemNames } from '../../entity-engine/collections/item-names.ts';
 import { retryStoreCall } from '../../primitives/store-calls.ts';
 import type { EntityEncoder } from './entity-encoder.ts';
+import type { RestoreAdditions } from './entity-restore.ts';
 import { type EntityRecord, hasState } from './records.ts';
 import { outboxMetadataOf, type StoredType } from './stored-type.ts';
 
@@ -14,17 +15,13 @@ export async function runBeforeRestore(
   type: StoredType,
   encoder: EntityEncoder,
   record: EntityRecord,
-  {
-    stored,
-    exportedMs = -Infinity,
-  }: { readonly stored: StoredState; readonly exportedMs?: number | undefined },
-): Promise<{ readonly addedItems: readonly ItemChange[]; readonly warnings: readonly string[] }> {
-  const result = { addedItems: [] as ItemChange[], warnings: [] as string[] };
+  stored: StoredState,
+): Promise<RestoreAdditions> {
+  const result = { addedItems: [] as ItemChange[], addedReminders: [] as string[] };
   const hook = type.config.hooks?.beforeRestore;
   if (hook === undefined || !hasState(record)) return result;
   const storedNames = itemNamesOf(type, encoder.key, stored);
   await hook({
-    ageMs: type.runtime.wallMs() - exportedMs,
     getItem: async (collection, key) => ({
       exported: await readItem(type, record.items && encoder.itemNames, collection, key),
       stored: await readItem(type, storedNames, collection, key),
@@ -33,7 +30,7 @@ export async function runBeforeRestore(
       const value = encodeItem(type.typeStore.payloadFormat, collection, item);
       result.addedItems.push({ name: encoder.itemNames.of(collection.name, key), value });
     },
-    warn: (text) => void result.warnings.push(text),
+    remind: (name) => void result.addedReminders.push(name),
   });
   return result;
 }

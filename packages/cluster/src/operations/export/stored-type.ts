@@ -5,12 +5,8 @@ import type { StateIndex, StoredState } from '@actor/core/plugin';
 import type { EntityKey } from '../../entity-engine/context/entity-parts.ts';
 import type { EntityTypeStore } from '../../entity-engine/entities/entity-type-store.ts';
 import type { Replacement } from '../../entity-engine/entities/state-loader.ts';
-import {
-  decodeOutboxMarker,
-  type HandledMessage,
-  type OutboxMetadata,
-} from '../../entity-engine/persistence/outbox-marker.ts';
-import { outboxMarkerPrefix } from '../../entity-engine/persistence/stored-entry.ts';
+import type { HandledMessage, OutboxMetadata } from '../../entity-engine/persistence/outbox-marker.ts';
+import { readOutboxMetadata } from '../../entity-engine/queries/stored-entity.ts';
 import { retryStoreCall } from '../../primitives/store-calls.ts';
 import type { LineCodec } from './line-codec.ts';
 import type { EntityTypeConfig } from '../../entity-engine/context/entity-options.ts';
@@ -70,12 +66,8 @@ export function partsOf(type: StoredType, id: string, stored: EncodedState): rea
   return decoded === undefined ? [] : parts.list(decoded.state, id);
 }
 
-/** Returns the outbox metadata, which is stored with the last snapshot or event. */
-export function outboxMetadataOf({ typeStore }: StoredType, { value, events }: StoredState): OutboxMetadata {
-  const last = events.at(-1) ?? value;
-  const [, ...strings] = last === undefined ? [undefined] : typeStore.payloadFormat.decodeEntry(last);
-  return decodeOutboxMarker(strings.findLast((text) => text.startsWith(outboxMarkerPrefix)));
-}
+export const outboxMetadataOf = ({ typeStore }: StoredType, stored: StoredState): OutboxMetadata =>
+  readOutboxMetadata(typeStore.payloadFormat, stored);
 
 /**
  * Resolves with an index that lists every entity of the type. A wrapper that encrypts values hides the index of its
