@@ -6,8 +6,13 @@ import { formatReport } from '../../../testkit/src/rehearsal/report.ts';
 import { exportAfter, failureOf } from './exports.int.ts';
 import { fillGym, gym, type Mistake } from './gym.ts';
 
-const rehearseWith = async (mistake?: Mistake) =>
-  rehearse({ ...gym(mistake), file: await exportAfter(gym().host, fillGym), skipMs: 12 * 86_400_000 });
+/** These mistakes show at once, and cause retries for as long as the rehearsal lasts. */
+const retried: readonly unknown[] = ['queued inputs lack a new field', "a total's value becomes a fraction"];
+
+async function rehearseWith(mistake?: Mistake) {
+  const file = await exportAfter(gym().host, fillGym);
+  return rehearse({ ...gym(mistake), file, skipMs: retried.includes(mistake) ? 0 : 11 * 86_400_000 });
+}
 
 test('the unchanged gym passes, and the report shows one fee for each member', async () => {
   const report = await rehearseWith();
