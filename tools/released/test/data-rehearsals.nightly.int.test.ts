@@ -16,7 +16,13 @@ async function expectRehearsal(readExport: (folder: string) => Uint8Array | Prom
   const file = join(folder, 'bank.jsonl');
   writeFileSync(file, await readExport(folder));
   const environment: Environment = { version: 3, calls: [] };
-  const { tried } = await rehearse({ host: (cluster, store) => hostBank(cluster, store, environment), file });
+  const { tried } = await rehearse({
+    host: (cluster, store) => hostBank(cluster, store, environment),
+    file,
+    // The longest sleep takes two days, and the export has queued requests to cancel two runs.
+    skipMs: 172_800_000,
+    expectedCancellations: ['cruise.called off'],
+  });
   expect(tried.runs).toBeGreaterThan(20);
   expect(environment.calls.map(({ name }) => name)).toEqual(
     expect.arrayContaining(['running work', 'sleeping work', 'queued print']),

@@ -48,7 +48,8 @@ const remind = (id: string, afterMs: number) => (test: { app: ReturnType<ReturnT
 
 test('a union or a removed key that the exporting code had too is no problem, even through a migration', async () => {
   const initial = () => ({ status: { idleSince: 0 }, tags: { inbox: 1 }, size: 0, coupon: '' });
-  const leave = (state: object) => Object.assign(state, { status: { job: 'a' }, tags: {}, size: 'large', coupon: undefined });
+  const leave = (state: object) =>
+    Object.assign(state, { status: { job: 'a' }, tags: {}, size: 'large', coupon: undefined });
   const file = await exportAfter(changing(initial, leave), async (test) => {
     await remind('changed', 0)(test);
     await remind('later', dayMs)(test);

@@ -7,7 +7,11 @@ import { exportAfter, failureOf } from './exports.int.ts';
 import { fillGym, gym, type Mistake } from './gym.ts';
 
 /** These mistakes show at once, and cause retries for as long as the rehearsal lasts. */
-const retried: readonly unknown[] = ['queued inputs lack a new field', "a total's value becomes a fraction"];
+const retried: readonly unknown[] = [
+  'a queue is renamed',
+  'queued inputs lack a new field',
+  "a total's value becomes a fraction",
+];
 
 async function rehearseWith(mistake?: Mistake) {
   const file = await exportAfter(gym().host, fillGym);
