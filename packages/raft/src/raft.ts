@@ -325,7 +325,7 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
       : undefined;
     return (
       this.#node.disk?.writeError ??
-      this.#node.groupHost?.stateLoss ??
+      this.#node.groupHost?.stateError ??
       this.#node.peerReports?.conflict ??
       shortage
     );

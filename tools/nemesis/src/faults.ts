@@ -14,7 +14,6 @@ interface FaultContext {
   readonly durationMs: number;
   readonly random: RandomStream;
   readonly hasDatabase: boolean;
-  readonly isOnDisk: boolean;
   /** Counts an event for the summary and the coverage check. */
   readonly observe: (event: string) => void;
   /** Waits until the cluster serves every kind of call. */
@@ -114,12 +113,10 @@ export const faults: Readonly<Record<string, Fault>> = {
   'drop-connections': { inject: async ({ cluster }) => cluster.network.dropConnections() },
   'disk-full': {
     needs: 'raft',
-    async inject({ cluster, victim, durationMs, isOnDisk }) {
+    async inject({ victim, durationMs }) {
       await victim.request('setDiskFull', true);
       await sleep(durationMs);
       await victim.request('setDiskFull', false);
-      // A replica on disk that can't commit stops its node, which a supervisor then restarts.
-      if (isOnDisk) await restart(cluster, [victim], 'SIGKILL');
     },
   },
   'database-restart': {

@@ -114,7 +114,7 @@ export class Run {
     history.faults.add(name);
     history.write('fault', { name, victim: victim.name, durationMs, leader: (await cluster.leader())?.name });
     const recover = (): Promise<void> => this.#recover(name);
-    const { hasDatabase, isOnDisk } = this.#options;
+    const { hasDatabase } = this.#options;
     const observe = (event: string): void => history.observed.add(event);
     await fault.inject({
       cluster,
@@ -123,7 +123,6 @@ export class Run {
       durationMs,
       random,
       hasDatabase,
-      isOnDisk,
       recover,
       observe,
     });

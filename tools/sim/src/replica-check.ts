@@ -109,15 +109,15 @@ export class ReplicaCheck {
         if (checkpoint !== undefined) this.#count('replicas reopened');
         return checkpoint;
       },
-      install: async (chunks, checkpoint) => {
+      install: async (...parameters) => {
         due.entry = undefined;
-        await storage.install(chunks, checkpoint);
+        await storage.install(...parameters);
         this.#count('snapshots installed');
       },
-      commit: async (checkpoint) => {
+      commit: async (...parameters) => {
         const { entry } = due;
         due.entry = undefined;
-        await storage.commit(checkpoint);
+        await storage.commit(...parameters);
         if (entry === undefined) return;
         const view = storage.view();
         await this.#compareContent(view.chunks, entry, replica);

@@ -1,5 +1,6 @@
 // Compacts the log of a group whose machine has its own storage. A compaction is a commit of that storage, and
-// writes no snapshot file. Commits and installs run one at a time, and a failure of either is fatal.
+// writes no snapshot file. Commits and installs run one at a time, and a failure of either is fatal. On a
+// full disk they wait instead.
 import { ActorError, type MachineView, type Runtime } from '@actor/core';
 import type { Entry, SnapshotMark } from '../core/entry.ts';
 import { withEventLoopYields } from '../snapshot/event-loop-yields.ts';

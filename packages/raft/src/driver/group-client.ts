@@ -54,6 +54,8 @@ export interface GroupClientOptions {
   readonly electionTimeoutMs: number;
   /** Returns the error that currently prevents writes on this node, if any. */
   readonly writeError: () => ActorError | undefined;
+  /** Returns whether a healthy node can take over this node's leadership. */
+  readonly hasSuccessor: () => boolean;
   /**
    * Returns whether, as far as this node knows, at least half of the group's voters are no longer members of
    * the cluster.
@@ -205,10 +207,10 @@ export class GroupClient implements ConsensusGroup {
   }
 
   #commitLocally(command: Uint8Array, timeout: RequestTimeout): Promise<Committed> {
-    const { requests, group, writeError } = this.#options;
+    const { requests, hasSuccessor, writeError } = this.#options;
     const writeFailure = writeError();
     if (writeFailure !== undefined)
-      throw group.successor === undefined
+      throw !hasSuccessor()
         ? writeFailure
         : proposalDroppedError(
             "The leader's disk is full, so leadership is being transferred to another node. Retry later.",

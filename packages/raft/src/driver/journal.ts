@@ -29,7 +29,7 @@ const recordOverheadBytes = 96;
  * The backoff between write attempts on a full disk. The delay grows because each attempt may briefly take up
  * all remaining space, which disturbs other users of the disk.
  */
-const retryBackoff: Backoff = { minMs: 100, maxMs: 2_000 };
+export const fullDiskBackoff: Backoff = { minMs: 100, maxMs: 2_000 };
 
 export class Journal {
   readonly #options: JournalOptions;
@@ -106,7 +106,7 @@ export class Journal {
           this.#writeError = error;
           this.#queue = [...items, ...this.#queue];
           this.#consecutiveFailures += 1;
-          runtime.after(backoffMs(retryBackoff, this.#consecutiveFailures), () => void this.#flushQueue());
+          runtime.after(backoffMs(fullDiskBackoff, this.#consecutiveFailures), () => void this.#flushQueue());
         } else {
           this.close();
           onFailure(error);

@@ -1,10 +1,11 @@
 // The state of a group whose machine has its own storage: opens it, and matches it with the group's log. The
 // log decides. State that the log can't continue from is replaced with the leader's, or else rejected.
-import { ActorError, type Logger, type MachineStorage } from '@actor/core';
-import { type LogStorage, storageError } from '@actor/core/plugin';
+import { ActorError, type Logger, type MachineStorage, type RetryIfFull, type Runtime } from '@actor/core';
+import { backoffMs, type LogStorage, retry, storageError } from '@actor/core/plugin';
 import type { SnapshotMark } from '../core/entry.ts';
 import type { SnapshotStore } from '../snapshot/store.ts';
 import { decodeCheckpoint, encodeCheckpoint } from './checkpoint.ts';
+import { fullDiskBackoff } from './journal.ts';
 import type { Replica } from './replica.ts';
 
 export interface StoredStateOptions {
@@ -13,6 +14,7 @@ export interface StoredStateOptions {
   readonly replica: Replica;
   readonly log: LogStorage;
   readonly store: SnapshotStore;
+  readonly runtime: Runtime;
   readonly logger: Logger;
   readonly clusterId: string;
   /** The ids that this log's cluster had before `recover`. */
@@ -32,10 +34,16 @@ export interface StartingPoint {
 export class StoredState {
   readonly storage: MachineStorage;
   readonly #options: StoredStateOptions;
+  #writeError: ActorError | undefined;
 
   constructor(options: StoredStateOptions) {
     this.storage = options.storage;
     this.#options = options;
+  }
+
+  /** The ACTOR_STORAGE_FULL error for which a commit or an install is waiting, if any. */
+  get writeError(): ActorError | undefined {
+    return this.#writeError;
   }
 
   /**
@@ -82,7 +90,9 @@ export class StoredState {
 
   /** Commits the machine's state as of this call, which must be the state at `mark`. */
   commit(mark: SnapshotMark, driverState: Uint8Array): Promise<void> {
-    return this.#reportFailure('committing', () => this.storage.commit(this.#encode(mark, driverState)));
+    return this.#reportFailure('committing', () =>
+      this.storage.commit(this.#encode(mark, driverState), this.#retryIfFull),
+    );
   }
 
   /** Replaces the state with a snapshot file, and deletes the file. */
@@ -96,7 +106,7 @@ export class StoredState {
     }
     await this.#reportFailure('installing', () =>
       replica.restore(chunks(), (rest, driverState) =>
-        this.storage.install(rest, this.#encode(mark, driverState)),
+        this.storage.install(rest, this.#encode(mark, driverState), this.#retryIfFull),
       ),
     );
     void store.retain(group, mark.index + 1);
@@ -111,6 +121,28 @@ export class StoredState {
       logger.warn({ err: error, group }, "failed to close a state machine's storage");
     }
   }
+
+  readonly #retryIfFull: RetryIfFull = async (write) => {
+    const { number: group, runtime, logger, signal } = this.#options;
+    const shouldRetry = (cause: unknown, failures: number): boolean => {
+      const err = storageError(cause, `writing the state of Raft group ${group}`);
+      if (err.code !== 'ACTOR_STORAGE_FULL') return false;
+      if (failures === 1)
+        logger.warn({ err, group }, 'the disk is full; the replica resumes once it has space');
+      this.#writeError = err;
+      return true;
+    };
+    try {
+      return await retry(write, {
+        runtime,
+        signal,
+        shouldRetry,
+        delayMs: (n) => backoffMs(fullDiskBackoff, n),
+      });
+    } finally {
+      this.#writeError = undefined;
+    }
+  };
 
   #encode(mark: SnapshotMark, driverState: Uint8Array): Uint8Array {
     const { number: group, clusterId } = this.#options;

@@ -267,24 +267,75 @@ test('the only voter rejects state that is missing or foreign', async () => {
   expect(await world.failure(shop.open('a'))).toMatch('ACTOR_STORAGE_FOREIGN');
 });
 
-test('a full disk stops the replica with a clear error, and loses nothing', async () => {
+test('a follower with a full disk reports it, and resumes by itself', async () => {
   const shop = await Shop.running('abc');
   const [leader, name] = await shop.roles();
-  const { raft } = shop.world.node(name);
-  const failure = (async () => {
-    for await (const event of raft.events()) if (event.kind === 'failed') return event.error;
-    return undefined;
-  })();
+  const { raft, warnings } = shop.world.node(name);
   shop.fullDisks.add(name);
-  await shop.write(leader, 30);
-  expect(await shop.world.settle(failure)).toMatchObject({
-    code: 'ACTOR_STORAGE_FULL',
-    message: expect.stringContaining('committing the state of Raft group 2'),
-  });
-  await shop.world.stop(name);
+  await shop.write(leader, 200);
+  await shop.world.simulation.advance(30_000);
+  expect(raft.trouble).toMatchObject({ code: 'ACTOR_STORAGE_FULL' });
+  expect(warnings.filter((line) => line.includes('disk is full'))).toHaveLength(1);
   shop.fullDisks.clear();
-  await shop.start(name);
   expect(await shop.read(name)).toBe(await shop.read(leader));
+  expect(raft.trouble).toBeUndefined();
+});
+
+test('a leader with a full disk hands over, and writes through it go on', async () => {
+  const shop = await Shop.running('abc');
+  const [leader, other] = await shop.roles();
+  shop.fullDisks.add(leader);
+  await shop.write(leader, 60);
+  expect(shop.of(other).group.leader()).not.toBe(leader);
+  expect((await shop.read(other)).split(' ')).toHaveLength(60);
+});
+
+test.each(['a', 'abc'])(
+  'if the disks of %s are full, the leader stays, rejects writes and serves reads',
+  async (names) => {
+    const shop = await Shop.running(names);
+    const { world } = shop;
+    const [leader] = await shop.roles();
+    for (const name of names) shop.fullDisks.add(name);
+    await shop.write(leader, 1, 3_000);
+    await world.simulation.advance(5_000);
+    const { group } = shop.of('a');
+    const settled = group.leader();
+    for (let count = 0; count < 20; count += 1) {
+      const error = await world.settle(rejection(group.propose(bytes('no')), 'a proposal'));
+      expect(error).toMatchObject({ code: 'ACTOR_STORAGE_FULL', outcome: 'none' });
+      await world.simulation.advance(500);
+      expect(group.leader()).toBe(settled);
+    }
+    expect(await shop.read('a')).toHaveLength(3_000);
+    shop.fullDisks.clear();
+    await world.simulation.advance(3_000);
+    await shop.write('a', 1);
+    expect((await shop.read('a')).split(' ')).toHaveLength(2);
+  },
+);
+
+test('an install waits for disk space', async () => {
+  const { shop, world, leader, away } = await withMemberFarBehind();
+  shop.fullDisks.add(away);
+  await shop.start(away);
+  await world.until(() => world.node(away).raft.trouble?.code === 'ACTOR_STORAGE_FULL', 'the install waits');
+  await world.simulation.advance(70_000);
+  shop.fullDisks.clear();
+  expect(await shop.read(away)).toBe(await shop.read(leader));
+});
+
+test('a node that waits for disk space stops at once, and loses nothing', async () => {
+  const shop = await Shop.running('a');
+  shop.fullDisks.add('a');
+  await shop.write('a', 1, 3_000);
+  await shop.world.simulation.advance(10_000);
+  const startMs = shop.world.simulation.nowMs;
+  await shop.world.stop('a');
+  expect(shop.world.simulation.nowMs - startMs).toBeLessThan(100);
+  shop.fullDisks.clear();
+  await shop.start('a');
+  expect(await shop.read('a')).toHaveLength(3_000);
 });
 
 test('a leader whose storage stalls rejects proposals once its log in memory is full', async () => {

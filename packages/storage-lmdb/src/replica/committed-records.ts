@@ -1,5 +1,7 @@
 // The durable part of a replica. LMDB implements it, and so does the stand-in for simulations.
 
+import type { RetryIfFull } from '@actor/core';
+
 import type { RecordReader } from '../record-file.ts';
 
 export interface RecordChange {
@@ -19,9 +21,9 @@ export interface CommitView {
 /** Calls of `commit`, `replace` and `close` must not overlap. No view may be open during the last two. */
 export interface CommittedRecords {
   openView(): CommitView;
-  /** Applies the changes in order, atomically and durably. */
+  /** Applies the changes in order, atomically and durably. After a full disk, it can be called again. */
   commit(changes: readonly RecordChange[]): Promise<void>;
   /** Replaces all records, atomically and durably. */
-  replace(batches: AsyncIterable<readonly RecordChange[]>): Promise<void>;
+  replace(batches: AsyncIterable<readonly RecordChange[]>, retryIfFull: RetryIfFull): Promise<void>;
   close(): Promise<void>;
 }

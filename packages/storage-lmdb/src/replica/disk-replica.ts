@@ -4,7 +4,7 @@
 // After a read error, the replica throws from every call. Going on without the record could give a result that differs
 // from the other replicas'.
 
-import { ActorError, type CapacityUsage, type MachineView } from '@actor/core';
+import { ActorError, type CapacityUsage, type MachineView, type RetryIfFull } from '@actor/core';
 import {
   assert,
   DiskGauge,
@@ -35,6 +35,8 @@ export interface DiskReplicaOptions {
 const checkpointKey = tableKey(tablePrefixes.checkpoint);
 /** The keys that are the same in all replicas. The identity record sorts before them, and the checkpoint after. */
 const replicatedKeys: KeyRange = { from: tableKey(tablePrefixes.slots), before: checkpointKey };
+
+const writeOnce: RetryIfFull = (write) => write();
 
 export class DiskReplica implements StateReplica {
   readonly #options: DiskReplicaOptions;
@@ -80,11 +82,11 @@ export class DiskReplica implements StateReplica {
     }
   }
 
-  async commit(checkpoint: Uint8Array): Promise<void> {
+  async commit(checkpoint: Uint8Array, retryIfFull: RetryIfFull = writeOnce): Promise<void> {
     const [committed, overlay] = [this.#requireCommitted(), this.#requireOverlay()];
     const changes = overlay.startCommit();
     changes.push(checkpointChange(checkpoint));
-    await this.#write(committed.commit(changes));
+    await this.#write(retryIfFull(() => committed.commit(changes)));
     overlay.finishCommit(this.#openCommitView());
   }
 
@@ -108,7 +110,11 @@ export class DiskReplica implements StateReplica {
     };
   }
 
-  async install(chunks: AsyncIterable<Uint8Array>, checkpoint: Uint8Array): Promise<void> {
+  async install(
+    chunks: AsyncIterable<Uint8Array>,
+    checkpoint: Uint8Array,
+    retryIfFull: RetryIfFull = writeOnce,
+  ): Promise<void> {
     const [committed, last] = [this.#requireCommitted(), checkpointChange(checkpoint)];
     const records = decodeRecords(chunks, this.#options.pendingMaxBytes);
     this.#closeViews();
@@ -116,7 +122,7 @@ export class DiskReplica implements StateReplica {
       yield* records;
       yield [last];
     })();
-    await this.#write(committed.replace(batches));
+    await this.#write(committed.replace(batches, retryIfFull));
     this.#startOverlay();
   }
 

@@ -1,6 +1,7 @@
 // Stores a replica's records in an LMDB file. A snapshot from another node is written to a second file, which
 // replaces the first only once it is complete.
 
+import type { RetryIfFull } from '@actor/core';
 import { demandLock, type DirectoryLock } from '@actor/core/plugin';
 
 import {
@@ -48,10 +49,10 @@ class LmdbRecords implements CommittedRecords {
     await commitTo(this.#file, changes, this.#file.estimateCopyOnWriteBytes(changes.length));
   }
 
-  async replace(batches: AsyncIterable<readonly RecordChange[]>): Promise<void> {
+  async replace(batches: AsyncIterable<readonly RecordChange[]>, retryIfFull: RetryIfFull): Promise<void> {
     const { files, dir } = this.#directory;
     try {
-      await this.#writeIncomingFile(batches);
+      await this.#writeIncomingFile(batches, retryIfFull);
       demandLock(this.#lock);
       await this.#closeFile();
       await files.rename(`${dir}/${incomingName}`, `${dir}/${fileName}`);
@@ -78,15 +79,18 @@ class LmdbRecords implements CommittedRecords {
     await this.#file.close();
   }
 
-  async #writeIncomingFile(batches: AsyncIterable<readonly RecordChange[]>): Promise<void> {
+  async #writeIncomingFile(
+    batches: AsyncIterable<readonly RecordChange[]>,
+    retryIfFull: RetryIfFull,
+  ): Promise<void> {
     const { files, dir } = this.#directory;
-    await LmdbFile.create(files, `${dir}/${incomingName}`);
-    const incoming = await LmdbFile.open(files, `${dir}/${incomingName}`);
+    await retryIfFull(() => LmdbFile.create(files, `${dir}/${incomingName}`));
+    const incoming = await retryIfFull(() => LmdbFile.open(files, `${dir}/${incomingName}`));
     try {
       const [key, record] = identityRecord(this.#directory);
-      await commitTo(incoming, [{ key, record }], 0);
+      await retryIfFull(() => commitTo(incoming, [{ key, record }], 0));
       // The records arrive in key order, so a commit copies almost no pages.
-      for await (const changes of batches) await commitTo(incoming, changes, 0);
+      for await (const changes of batches) await retryIfFull(() => commitTo(incoming, changes, 0));
     } finally {
       await incoming.close();
     }

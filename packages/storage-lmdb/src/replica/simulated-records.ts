@@ -64,10 +64,10 @@ export async function openSimulatedRecords(
       release() {},
     }),
     commit: (changes) => store(applyTo(records.copy(), changes)),
-    async replace(batches) {
+    async replace(batches, retryIfFull) {
       const next: RecordMap = new SnapshotMap();
       for await (const changes of batches) applyTo(next, changes);
-      await store(next);
+      await retryIfFull(() => store(next));
     },
     close: () => lock.release(),
   };

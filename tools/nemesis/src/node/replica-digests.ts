@@ -53,14 +53,14 @@ export class ReplicaDigests {
       get isFull() {
         return dueIndex !== undefined || inner.isFull;
       },
-      install(chunks, checkpoint) {
+      install(...parameters) {
         dueIndex = undefined;
-        return inner.install(chunks, checkpoint);
+        return inner.install(...parameters);
       },
-      commit: async (checkpoint) => {
+      commit: async (...parameters) => {
         const index = dueIndex;
         dueIndex = undefined;
-        await inner.commit(checkpoint);
+        await inner.commit(...parameters);
         if (index === undefined) return;
         const view = inner.view();
         await this.#hash(view.chunks, index).finally(() => view.release());

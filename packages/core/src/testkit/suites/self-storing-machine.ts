@@ -3,7 +3,13 @@
 
 import { strict as assert } from 'node:assert';
 
-import type { LogPlace, MachineStorage, MachineView, StateMachine } from '../../plugin/consensus.ts';
+import type {
+  LogPlace,
+  MachineStorage,
+  MachineView,
+  RetryIfFull,
+  StateMachine,
+} from '../../plugin/consensus.ts';
 
 /** Where a {@link SelfStoringMachine} keeps its last commit. A write must replace the bytes atomically. */
 export interface MachineDisk {
@@ -82,8 +88,10 @@ export class SelfStoringMachine implements StateMachine, MachineStorage {
     });
   }
 
-  commit(checkpoint: Uint8Array): Promise<void> {
-    return this.#run('idle', 'committing', () => this.#write(this.#machine.snapshot(), checkpoint));
+  commit(checkpoint: Uint8Array, retryIfFull?: RetryIfFull): Promise<void> {
+    return this.#run('idle', 'committing', () =>
+      this.#write(this.#machine.snapshot(), checkpoint, retryIfFull),
+    );
   }
 
   view(): MachineView {
@@ -92,9 +100,13 @@ export class SelfStoringMachine implements StateMachine, MachineStorage {
     return { chunks: split(this.#stored), release: () => void (this.#openViews -= 1) };
   }
 
-  install(chunks: AsyncIterable<Uint8Array>, checkpoint: Uint8Array): Promise<void> {
+  install(
+    chunks: AsyncIterable<Uint8Array>,
+    checkpoint: Uint8Array,
+    retryIfFull?: RetryIfFull,
+  ): Promise<void> {
     return this.#run('idle', 'installing', async () => {
-      await this.#write(chunks, checkpoint);
+      await this.#write(chunks, checkpoint, retryIfFull);
       await this.#machine.restore(split(this.#stored));
     });
   }
@@ -105,12 +117,16 @@ export class SelfStoringMachine implements StateMachine, MachineStorage {
     this.#phase = 'closed';
   }
 
-  async #write(chunks: AsyncIterable<Uint8Array>, checkpoint: Uint8Array): Promise<void> {
+  async #write(
+    chunks: AsyncIterable<Uint8Array>,
+    checkpoint: Uint8Array,
+    retryIfFull: RetryIfFull = (write) => write(),
+  ): Promise<void> {
     this.#uncommitted = 0;
     const state = await concat(chunks);
     const bytes = Buffer.concat([Buffer.alloc(lengthBytes), checkpoint, state]);
     bytes.writeUInt32BE(checkpoint.length);
-    await this.#disk.write(bytes);
+    await retryIfFull(() => this.#disk.write(bytes));
     this.#stored = state;
   }
 
