@@ -45,7 +45,10 @@ export function createReplicaWrites(use: WithRecords<WritableRecords>): ReplicaW
   ): StateRefusal | undefined {
     if ('times' in change && !fitsReminderIndex(change.times)) return 'too-large';
     const subject = { key: name ?? '', digest: digestFrom(key) };
-    const totalMaxBytes = freesSpace({ kind: 'state', subject, change }) ? Infinity : limits.totalMaxBytes;
+    const totalMaxBytes =
+      freesSpace({ kind: 'state', subject, change }) || isBareTombstone(change)
+        ? Infinity
+        : limits.totalMaxBytes;
     return execute(totalMaxBytes, (batch, { records }) =>
       records.change(batch, subject, change, limits.valueMaxBytes),
     );
@@ -77,6 +80,18 @@ export function createReplicaWrites(use: WithRecords<WritableRecords>): ReplicaW
       return isEmpty;
     },
   };
+}
+
+/**
+ * Returns true for a tombstone that stores no items, and sends messages only to internal receivers. No limit applies to
+ * it. This is part of the log's format, because every replica and every replay must reach the same result.
+ */
+function isBareTombstone(change: StateChange): boolean {
+  if (change.kind !== 'write' || change.changes === undefined || change.row !== 'unlisted') return false;
+  const { items, send } = change.changes;
+  return (
+    items.every(({ value }) => value === undefined) && send.every(({ receiver }) => receiver.startsWith('$'))
+  );
 }
 
 function fitsReminderIndex(times: Uint8Array | undefined): boolean {

@@ -113,6 +113,7 @@ export async function restoreEntity(
   else
     await writer.save(typeStore.payloadFormat.encodeTombstone(blankTombstone, markers), {
       row: 'unlisted',
+      usesReserve: true,
       times,
       changes,
     });
