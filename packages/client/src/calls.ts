@@ -1,6 +1,7 @@
 // Implements tell, ask and their reliable forms on a client ref. `target` names the actor and the message.
 
 import type { ActorError, AskOptions, ReliableOptions, SendResult } from '@actor/core';
+import { recordAdmission } from '@actor/core/internal';
 import { isStoredAnswer } from './failure.ts';
 import { generateKey } from './platform.ts';
 import { createRetryBackoff, request } from './request.ts';
@@ -59,7 +60,8 @@ export async function sendReliably(
   const m = kind === 'ask' ? reliablePrefix + target.m : target.m;
   const { key = generateKey(runtime), timeoutMs = 60_000, signal } = options;
   const deadlineMs = runtime.monotonicMs() + timeoutMs;
-  const retry = createRetryBackoff(session, deadlineMs, signal);
+  const mailbox = `${target.to}/${target.key}`;
+  const retry = createRetryBackoff(session, deadlineMs, signal, mailbox);
   let mayHaveRun = false;
   const generated = options.key ? undefined : { total: Math.min(timeoutMs, frameTimeoutMaxMs), age: noAge };
   let sinceSentMs: (() => number) | undefined;
@@ -80,12 +82,15 @@ export async function sendReliably(
       { ...target, m, ...generated, once: key, ms: Math.min(leftMs, frameTimeoutMaxMs) },
     ];
     try {
-      return await request(session, header, payload, {
+      const reply = await request(session, header, payload, {
         timeoutMs: leftMs,
         signal,
         stamp: generated && stamp,
       });
+      recordAdmission(runtime, mailbox);
+      return reply;
     } catch (error) {
+      if (isStoredAnswer(error)) recordAdmission(runtime, mailbox);
       if (signal?.aborted || isStoredAnswer(error)) throw error;
       // If any earlier attempt may have run, the outcome stays unknown, regardless of how the last attempt
       // failed.

@@ -1,6 +1,7 @@
 // Runs a single ask or stream with a timeout and an abort signal, and provides the backoff for retries.
 
 import { ActorError, type AskOptions, isActorError } from '@actor/core';
+import { joinRetryQueue } from '@actor/core/internal';
 import { invalidOption } from './options.ts';
 import type { CallCallbacks, CallHeader } from './send-queue.ts';
 import type { ClientStatus, Session } from './session.ts';
@@ -62,7 +63,10 @@ const overloadBackoffMinMs = 5_000;
 /** A retry with less time could only time out, which would hide the real error. */
 const attemptMinMs = 10;
 
-/** Creates a retry function with exponential backoff, which gives up at `deadlineMs`. */
+/**
+ * Creates a retry function with exponential backoff, which gives up at `deadlineMs`.
+ * @param mailbox - Names the actor, whose callers then retry in turn while there is no room for their calls.
+ */
 export function createRetryBackoff(
   {
     settings: { runtime },
@@ -73,6 +77,7 @@ export function createRetryBackoff(
   },
   deadlineMs: number,
   signal?: AbortSignal,
+  mailbox?: string,
 ): RetryBackoff {
   let attempts = 0;
   let rejections = 0;
@@ -90,6 +95,7 @@ export function createRetryBackoff(
     await new Promise<void>((resolve) => {
       const wake = (): void => {
         timer.cancel();
+        if (leave) leave();
         statusListeners?.delete(wakeIfClosed);
         signal?.removeEventListener('abort', wake);
         resolve();
@@ -97,7 +103,15 @@ export function createRetryBackoff(
       const wakeIfClosed = (status: ClientStatus): void => {
         if (status === 'closed') wake();
       };
-      const timer = runtime.after(waitMs, wake);
+      const leave =
+        mailbox &&
+        !isShed &&
+        /_(MAILBOX|QUEUE)_FULL/.test(error.code) &&
+        joinRetryQueue(runtime, mailbox, waitMs, wake);
+      const timer = runtime.after(
+        leave ? deadlineMs - runtime.monotonicMs() - attemptMinMs / 2 : waitMs,
+        wake,
+      );
       statusListeners?.add(wakeIfClosed);
       signal?.addEventListener('abort', wake);
     });

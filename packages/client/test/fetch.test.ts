@@ -179,3 +179,15 @@ test('a token function that fails is retried once the call may have run', async 
     cause,
   });
 });
+
+test('reliable asks that a full mailbox rejects retry in turn, and end with its error', async () => {
+  const full = failing('ACTOR_MAILBOX_FULL', 503);
+  const { ref, requests, settle } = setUp(Array.from({ length: 2_000 }, () => full));
+  const calls = Array.from({ length: 200 }, () =>
+    ref.reliable.ask.pay(1, { timeoutMs: 5_000 }).catch(({ code }) => code),
+  );
+  expect(await settle(Promise.all(calls).then((codes) => new Set(codes)))).toEqual(
+    new Set(['ACTOR_MAILBOX_FULL']),
+  );
+  expect(requests.length).toBeLessThan(450);
+});

@@ -1,6 +1,7 @@
 import { reliable } from '@actor/client';
-import { ask, durable, memoryStateStore, protocol, tell } from '@actor/core';
+import { actor, ask, bounded, durable, memoryStateStore, protocol, tell } from '@actor/core';
 import { overloadedError, withDelivery } from '@actor/core/internal';
+import { pause } from '@actor/core/plugin';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { toFailure } from '../src/access/failures.ts';
@@ -53,3 +54,19 @@ test("a client may retry a call whose handler has met a receiver's full backlog"
   });
   expect(toHttpStatus(toFailure(await world.failure(tills.get('ada').ask.sell(1))))).toBe(503);
 });
+
+test.each([100, 1_000])(
+  "%d of a client's reliable calls make few attempts each at a full mailbox",
+  async (count) => {
+    const world = await World.of('a');
+    const { system } = world.node('a');
+    const Sink = protocol('sink', { put: tell() });
+    const sink = system.spawn(
+      actor(Sink, { mailbox: bounded(5, 'reject'), on: { put: () => pause(system.runtime, 20) } }),
+    );
+    world.internet.gateways.get('a')?.exposures.add(Sink, { messages: ['put'], to: () => sink });
+    const ref = reliable(world.client().client.ref<typeof Sink>('sink', 'x'));
+    await world.settle(Promise.all(Array.from({ length: count }, () => ref.tell.put())));
+    expect(world.wire.up.filter((frame) => frame.includes('"put"')).length / count).toBeLessThan(3.5);
+  },
+);

@@ -10,3 +10,4 @@ export { Asking } from '../exchange/asking.ts';
 export { Watching } from '../exchange/watching.ts';
 export { alwaysOn } from '../options/upgrade-steps.ts';
 export { detailsForClient } from '../contract/refusal.ts';
+export { joinRetryQueue, recordAdmission } from '../async/retry-queue.ts';

@@ -2,10 +2,11 @@
 
 import { backoffMs, withJitter } from '../async/backoff.ts';
 import { pause } from '../async/pause.ts';
-import { RetryQueue } from '../async/retry-queue.ts';
+import { joinRetryQueue } from '../async/retry-queue.ts';
 import { type ActorError, isActorError } from '../errors.ts';
 import type { Recipient } from '../contract/recipient.ts';
 import type { Kernel } from '../kernel/kernel.ts';
+import type { Runtime } from '../runtime/runtime.ts';
 
 /** The first backoff delay. Delays double up to the maximum, and jitter shortens each by up to half. */
 const retryDelayMinMs = 50;
@@ -53,7 +54,10 @@ export function lastRealError<E>(earlier: E | undefined, last: E, attemptMs: num
   return isActorError(last, 'ACTOR_ASK_TIMEOUT') && attemptMs < timeoutMs / 2 ? (earlier ?? last) : last;
 }
 
-/** Returns the address of the actor whose mailbox has rejected the message, if that is what the error says. */
+/**
+ * Returns the address of the actor whose mailbox has rejected the message, if that is what the error says.
+ * @experimental
+ */
 export function fullMailboxOf(error: unknown): string | undefined {
   if (!isActorError(error, 'ACTOR_MAILBOX_FULL')) return undefined;
   const { actor, isBackpressure, isOverloaded } = error.details;
@@ -77,24 +81,30 @@ export function waitBeforeRetry(
   return pauseUnlessStopped(kernel, Math.min(waitMs, remainingMs), ...signals);
 }
 
-/** Like {@link waitBeforeRetry}, but waits in turn with the other callers that the actor's mailbox has rejected. */
+/**
+ * Waits in turn with the other callers that the actor's mailbox has rejected, but at most `remainingMs`. It returns early
+ * if the signal aborts or the system stops.
+ * @experimental
+ */
 export async function waitForRoom(
-  { runtime, retryAbortControllers, retryQueues }: Kernel,
+  {
+    runtime,
+    retryAbortControllers,
+  }: { readonly runtime: Runtime; readonly retryAbortControllers?: Set<AbortController> },
   actor: string,
   attempts: number,
   remainingMs: number,
   signal: AbortSignal | undefined,
 ): Promise<void> {
-  const queue = retryQueues.get(actor) ?? new RetryQueue(runtime, () => retryQueues.delete(actor));
-  retryQueues.set(actor, queue);
   const wait = new AbortController();
   // The default reason is an error, whose stack is costly.
-  const release = (): void => wait.abort(true);
-  queue.add(release, retryDelayMs(attempts, runtime.random()));
-  retryAbortControllers.add(wait);
+  const leave = joinRetryQueue(runtime, actor, retryDelayMs(attempts, runtime.random()), () =>
+    wait.abort(true),
+  );
+  retryAbortControllers?.add(wait);
   await pause(runtime, remainingMs, signal, wait.signal);
-  retryAbortControllers.delete(wait);
-  queue.delete(release);
+  retryAbortControllers?.delete(wait);
+  leave();
 }
 
 /** Waits for `ms`. It returns early if a signal aborts or the system stops. */
