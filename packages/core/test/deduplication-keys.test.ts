@@ -52,3 +52,12 @@ test('the keys of plain asks neither grow with each load nor evict the stored ke
   }
   expect(stored).toHaveLength(1_001);
 });
+
+test.each(['pay a $reminder b 1', 'pay $reminder', 'pay $reminder for Ada', 'pay $reply $reminder b 1'])(
+  'the key "%s" is not evicted with those of reminders',
+  (receipt) => {
+    const { keys } = create([receipt]);
+    for (let dueMs = 0; dueMs <= 100; dueMs += 1) keys.add(`bill $reminder abcdefgh ${dueMs}`, true);
+    expect([keys.has(receipt), keys.has('bill $reminder abcdefgh 0')]).toEqual([true, false]);
+  },
+);
