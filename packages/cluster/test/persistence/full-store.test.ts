@@ -1,8 +1,10 @@
 // Tests that a full store can be emptied, and that the work which it rejects costs little.
 
-import { memoryStateStore, message, reliable } from '@actor/core';
+import { ActorError, memoryStateStore, message, reliable, silentLogger } from '@actor/core';
+import { Simulation } from '@actor/core/testkit';
 import { memoryStorage, raft } from '@actor/raft';
 import { expect, test } from 'vitest';
+import { StoreMonitor } from '../../src/entity-engine/persistence/store-monitor.ts';
 import { type Context, Log, open, type Setup, Witness } from '../durable/harness.ts';
 
 async function openSmall(config: Setup['config'] = {}) {
@@ -67,4 +69,15 @@ test('reminders that a full store rejects back off, and the store is logged once
   expect(tries).toBeLessThanOrEqual(10 * 5);
   expect(warnings.filter((line) => line['reminder'] !== undefined)).toEqual([]);
   expect(warnings.filter((line) => JSON.stringify(line).includes('the store is full;'))).toHaveLength(1);
+});
+
+test('a value that is too large neither counts as a full store, nor hides one from the log', () => {
+  const lines: unknown[] = [];
+  const logger = { ...silentLogger, warn: (line: unknown) => void lines.push(line) };
+  const monitor = new StoreMonitor(new Simulation().runtime('a'), logger, 1_000);
+  const details = { limitBytes: 500, isValueTooLarge: true };
+  monitor.recordWriteFailure('box/x', new ActorError('ACTOR_STORAGE_FULL', 'Too large.', { details }));
+  expect([lines.length, monitor.warnings.length]).toEqual([0, 0]);
+  monitor.recordWriteFailure('box/x', new ActorError('ACTOR_STORAGE_FULL', 'Full.'));
+  expect([lines.length, monitor.warnings.length]).toEqual([1, 1]);
 });

@@ -99,16 +99,15 @@ export class StoreMonitor {
 
   recordWriteFailure(key: string, error: unknown): void {
     this.keyFailures.recordFailure(key);
-    const failure = storeFailureOf(error);
-    if (failure === undefined) return;
-    // One value that is too large does not mean that the store is full.
+    if (storeFailureOf(error) === 'unavailable')
+      this.#writeOutage = this.#createFailure(key, 'unavailable', 'write');
+    // A custom store reports a value that is too large only by naming its limit.
     const { limitBytes, isValueTooLarge } = isActorError(error) ? error.details : {};
-    if (limitBytes === this.#valueSizes.maxBytes && isValueTooLarge !== false) return;
-    if (failure === 'unavailable')
-      return void (this.#writeOutage = this.#createFailure(key, failure, 'write'));
-    if (isStoreFull(error) && this.#runtime.monotonicMs() >= (this.#storeFullFailure?.untilMs ?? -Infinity))
+    const isTooLarge = limitBytes === this.#valueSizes.maxBytes && isValueTooLarge !== false;
+    if (isTooLarge || !isStoreFull(error)) return;
+    if (this.#runtime.monotonicMs() >= (this.#storeFullFailure?.untilMs ?? -Infinity))
       this.#logger.warn({ err: error }, 'the store is full; the work that it rejects waits and is retried');
-    this.#storeFullFailure = this.#createFailure(key, failure, 'write');
+    this.#storeFullFailure = this.#createFailure(key, 'full', 'write');
   }
 
   #createFailure(key: string, condition: string, call: 'load' | 'write'): RecentFailure {
