@@ -1,8 +1,18 @@
 // Tests that a deletion removes everything or fails, whichever way it is requested.
 
-import { ActorError, memoryStateStore, message, reliable, type StateStore } from '@actor/core';
+import {
+  ActorError,
+  ask,
+  durable,
+  memoryStateStore,
+  message,
+  protocol,
+  reliable,
+  type StateStore,
+} from '@actor/core';
 import { describe, expect, test } from 'vitest';
-import type { EntityDeletion } from '../../src/index.ts';
+import { type EntityDeletion, replicatedState } from '../../src/index.ts';
+import { World } from '../world.ts';
 import { Box, type Context, Log, open } from './harness.ts';
 
 type Opened = Awaited<ReturnType<typeof open>>;
@@ -240,4 +250,20 @@ test('a store without an index erases many replies too', async () => {
   expect(await countSecrets(box)).toBe(0);
   await box.act((ctx) => (ctx.state.n = 3));
   expect((await box.stored()).n).toBe(3);
+});
+
+test('an entity with many stored replies is deleted although the log entries are small', async () => {
+  const world = new World();
+  const { simulation } = world;
+  const cluster = await world.start('a', { ...world.withRaft('a'), joinAddresses: [] });
+  const till = durable(protocol('till', { pay: ask<void, number>() }), {
+    state: () => ({ n: 0 }),
+    on: { pay: (ctx) => (ctx.state.n += 1) },
+  });
+  const tills = cluster.entities(till, { store: replicatedState(), shards: 1 });
+  const pay = (key: number) => reliable(tills.get('x')).ask.pay(undefined, { key: `${key}` });
+  for (let from = 0; from < 420; from += 20)
+    await simulation.settle(Promise.all(Array.from({ length: 20 }, (_, at) => pay(from + at))));
+  await simulation.settle(tills.delete('x'));
+  await expect(simulation.settle(pay(419))).rejects.toMatchObject({ code: 'ACTOR_REPLY_EXPIRED' });
 });

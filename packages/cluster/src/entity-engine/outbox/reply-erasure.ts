@@ -57,12 +57,12 @@ export class ReplyErasure {
     const { send = [], items = [] } = changes ?? {};
     const contents = [...send.map(({ content }) => content), ...items.map(({ value }) => value)];
     const bytes = contents.reduce((sum, content) => sum + (content?.length ?? 0) + replyOverheadBytes, 0);
-    return bytes <= Math.min(changesMaxBytes, this.#options.store.valueMaxBytes) / 8;
+    return bytes <= Math.min(changesMaxBytes, this.#writeMaxBytes) / 8;
   }
 
   /** Returns the changes that erase the next page of replies, or undefined if it has only markers. */
   async nextPage(note: string = notePrefix): Promise<AddedChanges | undefined> {
-    const { store, format, entityKey, runtime } = this.#options;
+    const { format, entityKey, runtime } = this.#options;
     const erased = { type: parseEntityKey(entityKey).type, request: erasedRequest };
     const [marker, compactMarker] = [
       encodeReplyItem(format, erased, false),
@@ -70,7 +70,7 @@ export class ReplyErasure {
     ];
     const markerOf = (name: Uint8Array): Uint8Array => (isCompactName(name) ? compactMarker : marker);
     const bytesPerReply = format.sizeOf(marker) + changeOverheadBytes + replyOverheadBytes;
-    const fitting = Math.floor(store.valueMaxBytes / 2 / bytesPerReply);
+    const fitting = Math.floor(this.#writeMaxBytes / 2 / bytesPerReply);
     const spared = note === notePrefix ? undefined : keyOf(Buffer.from(note.slice(notePrefix.length), 'hex'));
     const items = (await this.#read(Math.max(1, Math.min(repliesPerWriteMax, fitting))))
       .filter(({ name, value }) => keyOf(name) !== spared && Buffer.compare(value, markerOf(name)) !== 0)
@@ -82,6 +82,11 @@ export class ReplyErasure {
       .filter((dueMs) => dueMs < runtime.wallMs() + writeDelayMaxMs)
       .map((dueMs) => cleanupMessage(names.keyWindowRange(dueMs), runtime, dueMs));
     return items.length === 0 ? undefined : { send, items, onStored() {} };
+  }
+
+  get #writeMaxBytes(): number {
+    const { valueMaxBytes, replications } = this.#options.store;
+    return Math.min(valueMaxBytes, ...replications.map(({ entryMaxBytes = Infinity }) => entryMaxBytes));
   }
 
   /** Reads the next replies. It continues with the next range only if it has reached the end of one. */
