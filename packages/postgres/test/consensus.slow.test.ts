@@ -67,6 +67,22 @@ describe('nodes with consensus through a database', () => {
     return { nodes, all };
   };
 
+  test.each(['leave', 'stop'] as const)(
+    '%s() repeats its statements after a short outage',
+    async (method) => {
+      const { nodes, all } = await trio();
+      const [a, b] = all;
+      await nodes.passage.pass(20_000);
+      const error = new ActorError('ACTOR_STORAGE_UNAVAILABLE', 'The connection broke.', {
+        outcome: 'unknown',
+      });
+      nodes.database.leaveErrors.push(error);
+      await settle(nodes, a[method]?.() ?? Promise.reject());
+      await nodes.passage.pass(200);
+      expect([nodes.database.leaveErrors, b.nodes().length]).toEqual([[], 2]);
+    },
+  );
+
   test('the leader does not change while the cluster is idle', async () => {
     const { nodes, all } = await trio();
     const events = all.map(eventsOf);

@@ -64,6 +64,8 @@ export class SimulatedDatabase {
   readonly sessions = new SimulatedSessions();
   /** The nodes whose leases were ended early, in order. */
   readonly endedEarly: string[] = [];
+  /** The errors with which the next removals of a member fail. */
+  readonly leaveErrors: ActorError[] = [];
   /** The share of statements that take effect only after their sender has given up. */
   lateRate = 0;
   /** The minimum round-trip time of a statement. */
@@ -411,7 +413,10 @@ export class SimulatedDatabase {
               members.set(nodeId, { nodeId, address, isBarred, hears: 0, seenMs: nowMs() });
             }),
           ),
-        leave: (nodeId) => run(() => setMembers((members) => void members.delete(nodeId))),
+        leave: (nodeId) =>
+          this.leaveErrors.length > 0
+            ? Promise.reject(this.leaveErrors.shift())
+            : run(() => setMembers((members) => void members.delete(nodeId))),
         bar: (nodeId, isBarred) =>
           run(() =>
             setMembers((members) => {

@@ -302,6 +302,17 @@ describe('a lease holder that withdraws', () => {
     expect(count).toBe(1);
   });
 
+  test('proposes its departure again after an unknown outcome', async () => {
+    await withdraw();
+    let failures = 2;
+    harness.enterResult = () => {
+      if ((failures -= 1) < 0) return { host: 7 };
+      throw new ActorError('ACTOR_LEADERSHIP_LOST', 'The leader was replaced.', { outcome: 'unknown' });
+    };
+    await harness.simulation.advance(5 * leaseMs);
+    expect(harness.commands.filter((command) => command.do === 'leave')).toHaveLength(3);
+  });
+
   test('gives up its lease before its shards, and never uses that host again', async () => {
     await withdraw();
     expect([harness.leaseHolder.isHeld, harness.commands.length]).toEqual([false, 1]);

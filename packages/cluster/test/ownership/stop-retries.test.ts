@@ -1,9 +1,10 @@
-// Tests stops that meet a broken link or a change of leader, and the stop of a cluster's only node.
+// Tests stops and idempotent commands that meet a broken link or a change of leader, and the stop of a cluster's only node.
 
-import { ask, durable, protocol, reliable } from '@actor/core';
+import { ActorError, ask, durable, protocol, reliable } from '@actor/core';
 import { pause } from '@actor/core/plugin';
-import { expect, test } from 'vitest';
-import { replicatedState } from '../../src/index.ts';
+import { memoryStorage, raft, RaftConsensus } from '@actor/raft';
+import { expect, test, vi } from 'vitest';
+import { type ClusterManager, replicatedState } from '../../src/index.ts';
 import { World } from '../world.ts';
 
 const Counter = protocol('counter', { read: ask<void, number>(), relay: ask<string, number>() });
@@ -65,4 +66,23 @@ test('the only node finishes its running handlers and stops at once, while calls
   expect(await running).toEqual([7, 7, 7]);
   for (const error of await simulation.settle(Promise.all(late)))
     expect(error).toMatchObject({ code: 'ACTOR_NODE_STOPPED', outcome: 'none' });
+});
+
+test.each<[string, (node: ClusterManager) => Promise<unknown>]>([
+  ['upgrade', (node) => node.upgrade()],
+  ['enable-value', (node) => node.propose(Buffer.from('v'))],
+])('the command %s is proposed again after an unknown outcome', async (name, call) => {
+  const world = new World();
+  const node = await world.start('a', { consensus: raft({ storage: memoryStorage() }), joinAddresses: [] });
+  await world.simulation.advance(5_000);
+  const consensus = node.plugin(RaftConsensus);
+  const propose = consensus.propose.bind(consensus);
+  let attempts = 0;
+  vi.spyOn(consensus, 'propose').mockImplementation(async (entry, options) => {
+    const receipt = await propose(entry, options);
+    if (!Buffer.from(entry).includes(name) || (attempts += 1) > 2) return receipt;
+    throw new ActorError('ACTOR_LEADERSHIP_LOST', 'The leader was replaced.', { outcome: 'unknown' });
+  });
+  await world.simulation.settle(call(node));
+  expect(attempts).toBe(3);
 });
