@@ -193,7 +193,7 @@ test('on a full disk, saves fail but deletions and queue updates still succeed',
   ]);
   const job = { ...message('job', '$cleanup'), content: new Uint8Array(200_000) };
   await expect(save({ send: [job] })).rejects.toMatchObject(full);
-  await save({ send: [job] }, { row: 'unlisted' });
+  await save({ send: [job] }, { row: 'unlisted', usesReserve: true });
   await store.queue.update('k/to', [{ kind: 'replace', sequence: 1, id: 'a', message: job }]);
   expect(await store.queue.count('$cleanup')).toBe(2);
   expect(await store.items.clear(allItems, 100)).toBe(true);

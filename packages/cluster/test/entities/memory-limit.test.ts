@@ -326,3 +326,31 @@ test('while a collection has just left the heap almost full, no entity starts', 
   await simulation.advance(200);
   expect(result).toBe(1);
 });
+
+test.each([1e9, Infinity])(
+  'with a limit of %d bytes, 100 entities load at a time for callers, and 100 for running handlers',
+  async (limit) => {
+    const { cluster, boxes, store, call, register, settle, pause } = await openLimited({
+      config: { entitiesMaxBytes: limit },
+    });
+    await settle(call(add));
+    const load = store.load.bind(store);
+    let [running, most] = [0, 0];
+    store.load = async (...parameters) => {
+      most = Math.max(most, (running += 1));
+      await pause(10);
+      running -= 1;
+      return load(...parameters);
+    };
+    const ids = [...Array(300).keys()];
+    const read = register((ctx) => ctx.state.n);
+    const readAll = (prefix: string) => Promise.all(ids.map((id) => boxes.get(prefix + id).ask.act(read)));
+    const asker = cluster.entities(
+      actor(protocol('asker', { read: ask() }), { on: { read: async () => void (await readAll('b')) } }),
+    );
+    await settle(readAll('a'));
+    expect(most).toBe(100);
+    await settle(Promise.all([readAll('c'), asker.get('x').ask.read()]));
+    expect(most).toBe(200);
+  },
+);

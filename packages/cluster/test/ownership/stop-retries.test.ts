@@ -3,8 +3,10 @@
 import { ActorError, ask, durable, protocol, reliable } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 import { memoryStorage, raft, RaftConsensus } from '@actor/raft';
-import { expect, test, vi } from 'vitest';
-import { type ClusterManager, replicatedState } from '../../src/index.ts';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { ClusterChanges } from '../../src/clustering/ownership/cluster-changes.ts';
+import { encode } from '../../src/clustering/ownership/table-command.ts';
+import { replicatedState } from '../../src/index.ts';
 import { World } from '../world.ts';
 
 const Counter = protocol('counter', { read: ask<void, number>(), relay: ask<string, number>() });
@@ -68,21 +70,27 @@ test('the only node finishes its running handlers and stops at once, while calls
     expect(error).toMatchObject({ code: 'ACTOR_NODE_STOPPED', outcome: 'none' });
 });
 
-test.each<[string, (node: ClusterManager) => Promise<unknown>]>([
-  ['upgrade', (node) => node.upgrade()],
-  ['enable-value', (node) => node.propose(Buffer.from('v'))],
-])('the command %s is proposed again after an unknown outcome', async (name, call) => {
+const leaderLost = new ActorError('ACTOR_LEADERSHIP_LOST', 'The leader was replaced.', {
+  outcome: 'unknown',
+});
+
+test('an upgrade is proposed again after an unknown outcome', async () => {
+  const { simulation } = new World();
+  const receipt = { kind: 'committed', result: encode({ version: 9 }) };
+  const propose = vi.fn().mockRejectedValueOnce(leaderLost).mockResolvedValue(receipt);
+  const changes = new ClusterChanges({
+    runtime: simulation.runtime('a'),
+    consensus: () => ({ propose }),
+  } as never);
+  expect(await simulation.settle(changes.raiseVersion(9, {}))).toBe(true);
+});
+
+test("the command that enables the application's value is proposed again after an unknown outcome", async () => {
   const world = new World();
   const node = await world.start('a', { consensus: raft({ storage: memoryStorage() }), joinAddresses: [] });
   await world.simulation.advance(5_000);
-  const consensus = node.plugin(RaftConsensus);
-  const propose = consensus.propose.bind(consensus);
-  let attempts = 0;
-  vi.spyOn(consensus, 'propose').mockImplementation(async (entry, options) => {
-    const receipt = await propose(entry, options);
-    if (!Buffer.from(entry).includes(name) || (attempts += 1) > 2) return receipt;
-    throw new ActorError('ACTOR_LEADERSHIP_LOST', 'The leader was replaced.', { outcome: 'unknown' });
-  });
-  await world.simulation.settle(call(node));
-  expect(attempts).toBe(3);
+  const propose = vi.spyOn(RaftConsensus.prototype, 'propose').mockRejectedValueOnce(leaderLost);
+  onTestFinished(() => propose.mockRestore());
+  await world.simulation.settle(node.plugin(RaftConsensus).propose(Buffer.from('v')));
+  expect(propose.mock.calls.filter(([entry]) => Buffer.from(entry).includes('enable-value'))).toHaveLength(2);
 });

@@ -1,14 +1,15 @@
-// Decides when the entities of one type may load and start, so that they stay within the node's memory limit.
+// Decides when the entities of one type may load and start, so that they neither flood the store nor exceed the node's
+// memory limit.
 //
 // A state's size is unknown until it is loaded, and its stored bytes are much smaller than the decoded state. So a few
 // entities load at a time, and each keeps its place until the limit has room for it. The others wait without a state.
-// An entity that a running handler waits for passes both queues, because that handler may hold the memory.
+// An entity that a running handler waits for has its own queue and waits for no memory, because that handler may hold it.
 
-import { ActorError } from '@actor/core';
+import { ActorError, type CapacityUsage } from '@actor/core';
 import type { Envelope } from '@actor/core/internal';
-import { estimateEntityBytes, type MemoryLimit, type Resident } from './memory-limit.ts';
+import { estimateEntityBytes, type MemoryLimit, type Resident, waitingLoadsMax } from './memory-limit.ts';
 
-/** The store adapter has the same limit, so this one slows down no load while there is room. */
+/** A node that takes over shards may have thousands of entities to load. */
 const concurrentLoadsMax = 100;
 
 export const isAwaitedByHandler = (envelope: Envelope | undefined): boolean =>
@@ -27,24 +28,34 @@ export interface LoadingEntity extends Resident {
 }
 
 export class LoadAdmission {
-  readonly #limit: MemoryLimit;
+  readonly #limit: MemoryLimit | undefined;
   /** The entities that have been activated, and haven't finished their first load. */
   readonly #unloaded = new Set<LoadingEntity>();
-  readonly #loading = new Set<LoadingEntity>();
-  readonly #waiting = new Map<LoadingEntity, () => void>();
+  readonly #ordinary = new LoadQueue();
+  readonly #awaited = new LoadQueue();
 
-  constructor(limit: MemoryLimit) {
+  /** @param limit - undefined if the memory of the entities is not limited */
+  constructor(limit: MemoryLimit | undefined) {
     this.#limit = limit;
   }
 
   /** True if no further entity may wait, except for a running handler. */
   get isFull(): boolean {
-    return this.#unloaded.size >= this.#limit.waitingLoadsMax;
+    return this.#unloaded.size >= this.#unloadedMax;
   }
 
   /** True while entities wait for memory, and not just for the store. */
   get isShortOfMemory(): boolean {
-    return !this.#limit.starts.isEmpty;
+    return this.#limit?.starts.isEmpty === false;
+  }
+
+  get #unloadedMax(): number {
+    return this.#limit?.waitingLoadsMax ?? waitingLoadsMax;
+  }
+
+  capacity(type: string): CapacityUsage {
+    const used = this.#ordinary.waitingCount + this.#awaited.waitingCount;
+    return { limit: 'store.waitingLoads', scope: type, used, max: this.#unloadedMax };
   }
 
   /** Counts a new activation. @param first - the message that has caused it */
@@ -55,46 +66,77 @@ export class LoadAdmission {
 
   /** Runs the load when it is the entity's turn. The load calls `admit` before it decodes the state. */
   async load<T>(entity: LoadingEntity, load: () => Promise<T>): Promise<T> {
-    if (entity.isAwaitedByHandler || this.#loading.size < concurrentLoadsMax) this.#loading.add(entity);
-    else await new Promise<void>((resolve) => this.#waiting.set(entity, resolve));
+    const queue = entity.isAwaitedByHandler ? this.#awaited : this.#ordinary;
+    if (!queue.tryStart(entity)) await new Promise<void>((resolve) => queue.wait(entity, resolve));
     try {
       return await load();
     } finally {
-      this.#endLoad(entity);
+      this.remove(entity);
     }
   }
 
   /** Resolves once the limit has counted the entity, or its activation is over. */
-  async admit(entity: LoadingEntity, storedBytes: number): Promise<void> {
-    if (!this.#loading.has(entity)) return;
-    if (entity.isAwaitedByHandler) this.#limit.add(entity, estimateEntityBytes(storedBytes));
-    else await this.#limit.starts.wait(entity, this, estimateEntityBytes(storedBytes));
+  admit(entity: LoadingEntity, storedBytes: number): Promise<void> | void {
+    if (!this.#ordinary.isLoading(entity) && !this.#awaited.isLoading(entity)) return;
+    const bytes = estimateEntityBytes(storedBytes);
+    return entity.isAwaitedByHandler
+      ? this.#limit?.add(entity, bytes)
+      : this.#limit?.starts.wait(entity, this, bytes);
   }
 
-  /** Lets an entity pass, because a running handler has sent it a request. */
+  /** Lets an entity pass the ordinary ones, because a running handler has sent it a request. */
   expedite(entity: LoadingEntity): void {
     entity.isAwaitedByHandler = true;
-    if (this.#waiting.has(entity)) this.#startLoad(entity);
-    this.#limit.starts.expedite(entity);
+    const start = this.#ordinary.takeWaiting(entity);
+    if (start === undefined) this.#limit?.starts.expedite(entity);
+    else if (this.#awaited.tryStart(entity)) start();
+    else this.#awaited.wait(entity, start);
   }
 
-  /** Ends the waits of an entity whose activation is over. Its load then finds that it isn't needed. */
+  /** Frees the place of an entity whose load or activation is over. A waiting load then finds that it isn't needed. */
   remove(entity: LoadingEntity): void {
-    this.#waiting.get(entity)?.();
-    this.#waiting.delete(entity);
-    this.#endLoad(entity);
-  }
-
-  #startLoad(entity: LoadingEntity): void {
-    this.#loading.add(entity);
-    this.#waiting.get(entity)?.();
-    this.#waiting.delete(entity);
-  }
-
-  #endLoad(entity: LoadingEntity): void {
     this.#unloaded.delete(entity);
-    if (!this.#loading.delete(entity) || this.#loading.size >= concurrentLoadsMax) return;
-    const [next] = this.#waiting.keys();
-    if (next !== undefined) this.#startLoad(next);
+    this.#ordinary.remove(entity);
+    this.#awaited.remove(entity);
+  }
+}
+
+/** Lets `concurrentLoadsMax` entities load at a time, in the order of their arrival. */
+class LoadQueue {
+  readonly #loading = new Set<LoadingEntity>();
+  readonly #waiting = new Map<LoadingEntity, () => void>();
+  /** A new iterator would pass over all deleted entries again. */
+  readonly #order = this.#waiting.keys();
+
+  get waitingCount(): number {
+    return this.#waiting.size;
+  }
+
+  isLoading(entity: LoadingEntity): boolean {
+    return this.#loading.has(entity);
+  }
+
+  tryStart(entity: LoadingEntity): boolean {
+    const hasRoom = this.#loading.size < concurrentLoadsMax;
+    if (hasRoom) this.#loading.add(entity);
+    return hasRoom;
+  }
+
+  wait(entity: LoadingEntity, start: () => void): void {
+    this.#waiting.set(entity, start);
+  }
+
+  /** Ends the entity's wait, if it waits, and returns the function that starts its load. */
+  takeWaiting(entity: LoadingEntity): (() => void) | undefined {
+    const start = this.#waiting.get(entity);
+    this.#waiting.delete(entity);
+    return start;
+  }
+
+  remove(entity: LoadingEntity): void {
+    this.takeWaiting(entity)?.();
+    const next =
+      this.#loading.delete(entity) && this.#waiting.size > 0 ? this.#order.next().value : undefined;
+    if (next !== undefined && this.tryStart(next)) this.takeWaiting(next)?.();
   }
 }

@@ -46,7 +46,8 @@ const heapRecoveryFactor = 1.25;
 const smallFraction = 1 / 16;
 /** An entity that waits for its load takes about a quarter of this, with its message and its caller. */
 const limitBytesPerWaitingLoad = 16_000;
-const [waitingLoadsMin, waitingLoadsMax] = [1_000, 100_000];
+const waitingLoadsMin = 1_000;
+export const waitingLoadsMax = 100_000;
 const entityWithStoreBytes = 6_000;
 const entityWithoutStoreBytes = 1_500;
 /** An entity holds its stored bytes, and the decoded state, which is usually about twice as large. */
