@@ -11,14 +11,14 @@ import { ChunkEncoder, contentBytesOf, encodeDocument, waitingUpdates } from './
 type Struct = Y.Item | Y.GC | Y.Skip;
 type Clocks = ReadonlyMap<number, number>;
 
-/** Only a single item, such as an image, makes an update larger than this. */
-const updateMaxBytes = 256 * 1024;
+/** Yjs copies all that it holds back for each update that arrives, so the updates grow with their number. */
+const updateMaxBytes = (count: number): number => Math.max(8, count) * 32 * 1024;
 const itemOverheadBytes = 20;
 
 const isPlainContent = (struct: Struct): boolean =>
   struct instanceof Y.Item && struct.countable && !struct.deleted;
 
-/** Returns each update in chunks. */
+/** Returns each update in chunks. An item is never split, so an image may make its update larger than the others. */
 export function splitDocument(doc: Y.Doc, vector: Uint8Array): Uint8Array[][] {
   const known = Y.decodeStateVector(vector);
   const batches: Struct[][] = [];
@@ -31,7 +31,7 @@ export function splitDocument(doc: Y.Doc, vector: Uint8Array): Uint8Array[][] {
     if (first) withheld.push(first);
     for (const struct of missing) {
       const structBytes = itemOverheadBytes + contentBytesOf(struct);
-      if ((bytes += structBytes) > updateMaxBytes) {
+      if ((bytes += structBytes) > updateMaxBytes(batches.length)) {
         batches.push([]);
         bytes = structBytes;
       }
