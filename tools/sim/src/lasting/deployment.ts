@@ -204,15 +204,14 @@ export class Deployment {
   }
 
   #createStore(name: string, runtime: SimulatedRuntime, pool: ConnectionPool): StateStoreFactory {
-    const { backend, fault, totalMaxBytes } = this.#plan;
+    const { backend, fault, part, totalMaxBytes } = this.#plan;
     // Behind a slow link, the real store batches its calls. This one doesn't, so it would fill the pool too soon.
     if (!hasStoreGroup(backend))
       return () => this.database.connect(name, runtime, isLoad(fault) ? pool : undefined);
     if (backend !== 'disk') return replicatedState({ totalMaxBytes });
-    return replicatedState({
-      totalMaxBytes,
-      storage: simulatedReplica({ dir: replicaDir, pendingMaxBytes }),
-    });
+    // Each commit of a simulated replica writes all its data, so the runs with much data commit less often.
+    const replica = { dir: replicaDir, pendingMaxBytes: part === 'limit' ? 1_000_000 : pendingMaxBytes };
+    return replicatedState({ totalMaxBytes, storage: simulatedReplica(replica) });
   }
 
   async #waitUntilReady(): Promise<void> {

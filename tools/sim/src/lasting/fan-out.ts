@@ -4,6 +4,7 @@ import { reliable } from '@actor/core';
 import { FolderModel, inTime, namesOf } from './folder-model.ts';
 import { type Change, memoryOf } from './folders.ts';
 import type { Injection, Target } from './injection.ts';
+import { hasStoreGroup } from './plan.ts';
 
 /** The folders of one node: many small ones, or as many large ones as load at a time. */
 const shapes = [
@@ -22,7 +23,9 @@ const deliveredWithinMs = 180_000;
 export function drawFanOut({ deployment, plan, random }: Target): Injection {
   const model = new FolderModel(deployment, random.fork('calls'));
   const way = random.pick(['outbox', 'outbox', 'reminders', 'calls'] as const);
-  const [{ count, textBytes }, waitMs] = [random.pick(shapes), random.pick([0, 50, 500])];
+  // Replicating the largest folders would take most of the run's processor time.
+  const affordable = hasStoreGroup(plan.backend) ? shapes.slice(0, -1) : shapes;
+  const [{ count, textBytes }, waitMs] = [random.pick(affordable), random.pick([0, 50, 500])];
   const names = namesOf('f', plan.nodes * count);
   const { effects, simulation } = deployment;
   const { entitiesMaxBytes = Infinity } = plan;
