@@ -26,8 +26,6 @@ const [membersPerPage, groupsPerPage, itemsPerPage, failuresMax] = [100, 10, 20,
 /** Limits a pass to about 600 entities a second, for as long as it has found no difference. */
 const pausePerEntityMs = 1.5;
 const [retryMaxMs, stallMs, attemptsPerAsk] = [1_000, 60_000, 30];
-/** It exceeds the deadline of a member's `onStart`, so that a member that hangs fails instead of blocking the pass. */
-const timeoutMs = 90_000;
 
 export async function checkMember(
   totals: readonly AnyTotal[],
@@ -56,133 +54,134 @@ export async function listMembers(
   return group?.readItems(Members, { after, limit: itemsPerPage }) ?? { items: [] };
 }
 
-export interface RecountStatus {
-  /** True while a pass waits for a node of the previous release, which serves reads without a recount. */
-  awaitsDeploy?: boolean;
-  /** Why the pass has made no progress for a minute. */
-  stall?: string | undefined;
-  /** Makes a whole pass, or checks only the members that have failed. */
-  check(isWhole: boolean): Promise<void>;
-  addFailure(member: string, why: string): void;
-  warnings(): readonly string[];
+interface Scope {
+  readonly cluster: ClusterManager;
+  readonly total: AnyTotal;
+  readonly memberType: string;
+  readonly call: { readonly signal: AbortSignal; readonly timeoutMs: number };
+  readonly setCounted: (names: readonly string[]) => Promise<unknown>;
 }
 
-type Scope = { cluster: ClusterManager; total: AnyTotal; memberType: string; signal: AbortSignal };
+const isTransient = (error: unknown): error is ActorError =>
+  isActorError(error) && (error.retryable || /_NODE_|TERMINATED|UNKNOWN_MESSAGE/.test(error.code));
 
-export function createRecount(
-  { cluster, total, memberType, signal }: Scope,
-  setCounted: (names: readonly string[]) => Promise<true>,
-): RecountStatus {
-  const [{ runtime }, call, names] = [cluster.system, { signal, timeoutMs }, namesOf(total.options)];
-  const members = cluster.entities(protocol(memberType, { recount: ask() }));
-  const groups = cluster.entities(total);
-  const readMember = (id: string) =>
-    cluster.readStored<MemberCheck>(memberType, id, { total: total.name, names }, call);
-  const readGroup = (id: string, query: GroupQuery) =>
-    cluster.readStored<GroupPage>(total.name, id, query, call);
-  /** The entities that can't be counted, with the reason. If there are more, a pass follows once these are fixed. */
-  const failures = new Map<string, string>();
-  let hasMoreFailures = false;
-  let rejecting: Promise<unknown> | undefined;
+export class Recount {
+  /** True while a pass waits for a node of the previous release, which serves reads without a recount. */
+  awaitsDeploy = false;
+  /** Why the pass has made no progress for a minute. */
+  stall: string | undefined;
+  readonly #scope: Scope;
+  /** The members that can't be counted, with the reason. If there are more, a pass follows once these are fixed. */
+  readonly #failures = new Map<string, string>();
+  #hasMoreFailures = false;
+  #rejecting: Promise<unknown> | undefined;
 
-  /** Repeats an attempt until it has a result, or fails for good. */
-  async function retry<T>(attempt: (count: number) => Promise<T | undefined>): Promise<T> {
-    const startMs = runtime.monotonicMs();
-    for (let count = 0, why = 'a report has not reached its group'; ; count++) {
-      while (!cluster.workGate.isOpen && !signal.aborted) await pause(runtime, retryMaxMs, signal);
-      signal.throwIfAborted();
-      const result = await attempt(count).catch((error: unknown) => {
-        if (
-          !isActorError(error) ||
-          !(error.retryable || /_NODE_|TERMINATED|UNKNOWN_MESSAGE/.test(error.code))
-        )
-          throw error;
-        status.awaitsDeploy ||= error.code === 'ACTOR_UNKNOWN_MESSAGE';
-        why = error.message;
-      });
-      status.stall = result === undefined && runtime.monotonicMs() > startMs + stallMs ? why : undefined;
-      if (result !== undefined) return result;
-      await pause(runtime, Math.min(retryMaxMs, 10 * 2 ** count), signal);
-    }
+  constructor(scope: Scope) {
+    this.#scope = scope;
+  }
+
+  /** Checks the members that have failed, and then makes a whole pass if one is needed. */
+  async check(haveNodesChanged: boolean): Promise<void> {
+    const { total, memberType, setCounted } = this.#scope;
+    await Promise.all([...this.#failures.keys()].map((id) => this.#recountMember(id, false)));
+    if (!haveNodesChanged && !(this.#hasMoreFailures && this.#failures.size === 0)) return;
+    [this.#hasMoreFailures, this.#rejecting] = [false, undefined];
+    await this.#forEach(memberType, membersPerPage, (id) => this.#recountMember(id, true));
+    // A group that can't be read rejects its own reads, and must not hold back the others.
+    await this.#forEach(total.name, groupsPerPage, (id) => this.#recountGroup(id).catch(() => {}));
+    await this.#retry(() => setCounted(namesOf(total.options)));
+  }
+
+  addFailure(member: string, why: string): void {
+    if (this.#failures.size < failuresMax) this.#failures.set(member, why.slice(0, 200));
+    else this.#hasMoreFailures = true;
+  }
+
+  *warnings(): Iterable<string> {
+    const { total, memberType } = this.#scope;
+    const some = [...this.#failures].slice(0, 3).map(([id, why]) => `${memberType}/${id} (${why})`);
+    const count = `${this.#hasMoreFailures ? 'over ' : ''}${this.#failures.size}`;
+    if (some.length > 0)
+      yield `The total "${total.name}" can't count ${count} of its members, and keeps their last values: ${some.join(', ')}`;
+    if (this.stall && !this.awaitsDeploy) yield `The recount of "${total.name}" is waiting: ${this.stall}`;
+  }
+
+  async #forEach(type: string, limit: number, visit: (id: string) => Promise<void>): Promise<void> {
+    const { cluster, call } = this.#scope;
+    const finder = cluster.entities(protocol(type, {}));
+    let after: string | undefined;
+    do {
+      const page = await this.#retry(() => finder.find({ after, limit, allowIncomplete: true }, call));
+      await Promise.all(page.items.map(({ id }) => visit(id)));
+      [this.awaitsDeploy, after] = [false, page.next];
+      if (after && !this.#rejecting)
+        await pause(cluster.system.runtime, pausePerEntityMs * limit, call.signal);
+    } while (after !== undefined);
   }
 
   /** Resolves once the member's ledger matches its state, and its group has its last report. */
-  async function recountMember(id: string, isInPass: boolean): Promise<void> {
+  async #recountMember(id: string, isInPass: boolean): Promise<void> {
+    const { cluster, memberType, call, setCounted } = this.#scope;
     let asks = 0;
-    const { failure } = await retry(async () => {
-      const found = await readMember(id);
+    const { failure } = await this.#retry(async () => {
+      const found = await this.#readMember(id);
       const { group = '', sentId, stamp, isDue } = found;
       // The state and the ledger are not read together, so a write between the reads looks like a difference.
-      if (stamp !== undefined && (await readMember(id)).stamp !== stamp) return undefined;
-      if (stamp !== undefined && isInPass) await (rejecting ??= retry(() => setCounted([])));
+      if (stamp !== undefined && (await this.#readMember(id)).stamp !== stamp) return undefined;
+      if (stamp !== undefined && isInPass) await (this.#rejecting ??= this.#retry(() => setCounted([])));
       // A report that is due is sent at once, because code without the total may have cancelled its reminder.
       if (stamp === undefined && (!isDue || asks > 0)) {
-        const item = sentId && (await readGroup(group, { key: memberKeyOf(id) })).items[0]?.value;
+        const item = sentId && (await this.#readGroup(group, { key: memberKeyOf(id) })).items[0]?.value;
         if (sentId === undefined || (item && item.member === id && item.shareId === sentId)) return found;
       }
-      if (asks++ % attemptsPerAsk === 0) await members.get(id).ask.recount(undefined, call);
+      const member = cluster.entities(protocol(memberType, { recount: ask() })).get(id);
+      if (asks++ % attemptsPerAsk === 0) await member.ask.recount(undefined, call);
       return undefined;
     }).catch((error: unknown) => ({ failure: messageOf(error) }));
-    if (failure === undefined) failures.delete(id);
-    else status.addFailure(id, failure);
+    if (failure === undefined) this.#failures.delete(id);
+    else this.addFailure(id, failure);
   }
 
   /** Drops the members that are no longer in the group. Each present one has reported with its id by now. */
-  async function recountGroup(id: string, after?: string): Promise<void> {
-    const { items, hasMore } = await retry(() => readGroup(id, { after }));
+  async #recountGroup(id: string, after?: string): Promise<void> {
+    const { cluster, total, call } = this.#scope;
+    const { dropMember } = cluster.entities(total).get(id).ask;
+    const { items, hasMore } = await this.#retry(() => this.#readGroup(id, { after }));
     const checks = items.map(async ({ key, value: { member, shareId, sweptMs } = {} }) => {
       // A member that can't be read may be present.
-      const { group } =
-        member === undefined ? {} : await retry(() => readMember(member)).catch(() => ({ group: id }));
-      if (group === id || sweptMs !== undefined) return;
-      await retry(() =>
-        groups
-          .get(id)
-          .ask.dropMember({ key, shareId }, call)
-          .then(() => true),
-      );
+      const found =
+        member && (await this.#retry(() => this.#readMember(member)).catch(() => ({ group: id })));
+      if ((found && found.group === id) || sweptMs !== undefined) return;
+      await this.#retry(() => dropMember({ key, shareId }, call).then(() => true));
     });
     await Promise.all(checks);
-    if (hasMore) await recountGroup(id, items.at(-1)?.key);
+    if (hasMore) await this.#recountGroup(id, items.at(-1)?.key);
   }
 
-  async function forEach(
-    entities: Pick<typeof groups, 'find'>,
-    limit: number,
-    visit: (id: string) => Promise<void>,
-  ) {
-    for (let after: string | undefined; ;) {
-      const { items, next } = await retry(() => entities.find({ after, limit, allowIncomplete: true }, call));
-      await Promise.all(items.map(({ id }) => visit(id)));
-      status.awaitsDeploy = false;
-      if ((after = next) === undefined) return;
-      if (rejecting === undefined) await pause(runtime, pausePerEntityMs * limit, signal);
+  #readMember(id: string): Promise<MemberCheck> {
+    const { cluster, total, memberType, call } = this.#scope;
+    return cluster.readStored(memberType, id, { total: total.name, names: namesOf(total.options) }, call);
+  }
+
+  #readGroup(id: string, query: GroupQuery): Promise<GroupPage> {
+    return this.#scope.cluster.readStored(this.#scope.total.name, id, query, this.#scope.call);
+  }
+
+  /** Repeats an attempt until it has a result, or fails for good. */
+  async #retry<T>(attempt: () => Promise<T | undefined>): Promise<T> {
+    const [{ system, workGate }, { signal }] = [this.#scope.cluster, this.#scope.call];
+    const startMs = system.runtime.monotonicMs();
+    for (let count = 0, why = 'a report has not reached its group'; ; count++) {
+      while (!workGate.isOpen && !signal.aborted) await pause(system.runtime, retryMaxMs, signal);
+      signal.throwIfAborted();
+      const result = await attempt().catch((error: unknown) => {
+        if (!isTransient(error)) throw error;
+        this.awaitsDeploy ||= error.code === 'ACTOR_UNKNOWN_MESSAGE';
+        why = error.message;
+      });
+      this.stall = result === undefined && system.runtime.monotonicMs() > startMs + stallMs ? why : undefined;
+      if (result !== undefined) return result;
+      await pause(system.runtime, Math.min(retryMaxMs, 10 * 2 ** count), signal);
     }
   }
-
-  const status: RecountStatus = {
-    async check(isWhole) {
-      await Promise.all([...failures.keys()].map((id) => recountMember(id, false)));
-      if (!isWhole && !(hasMoreFailures && failures.size === 0)) return;
-      [hasMoreFailures, rejecting] = [false, undefined];
-      await forEach(members, membersPerPage, (id) => recountMember(id, true));
-      // A group that can't be read rejects its own reads, and must not hold back the others.
-      await forEach(groups, groupsPerPage, (id) => recountGroup(id).catch(() => {}));
-      await retry(() => setCounted(names));
-    },
-    addFailure(member, why) {
-      if (failures.size < failuresMax) failures.set(member, why.slice(0, 200));
-      else hasMoreFailures = true;
-    },
-    warnings() {
-      const some = [...failures].slice(0, 3).map(([id, why]) => `${memberType}/${id} (${why})`);
-      const failing = `can't count ${hasMoreFailures ? 'over ' : ''}${failures.size} of its members, and keeps their last values: ${some.join(', ')}`;
-      const stalled =
-        status.stall && !status.awaitsDeploy && `has a recount that is waiting: ${status.stall}`;
-      return [some.length > 0 && failing, stalled].flatMap((text) =>
-        text ? `The total "${total.name}" ${text}` : [],
-      );
-    },
-  };
-  return status;
 }

@@ -7,13 +7,15 @@ import type { ClusterManager } from '@actor/cluster';
 import { ActorError, ask, durable, protocol, tell } from '@actor/core';
 import { messageOf, pause, type PrepareView } from '@actor/core/plugin';
 import type { HostOptions } from './hosting.ts';
-import { createRecount, type RecountStatus } from './recount-pass.ts';
+import { Recount } from './recount-pass.ts';
 import { type AnyTotal, namesOf } from './total.ts';
 
 /** How long a read waits for a recount, and for the first pass after a start, so that a small total is never late. */
 const [readWaitMs, firstPassWaitMs] = [3_000, 1_000];
 /** How long a node relies on the singleton's last reply that the total can be read. */
 const countedKeepMs = 1_000;
+/** It exceeds the deadline of a member's `onStart`, so that a member that hangs fails instead of blocking the pass. */
+const callTimeoutMs = 90_000;
 const [readPollMs, nodesPollMs] = [100, 10_000];
 
 export interface HostedRecount {
@@ -31,18 +33,20 @@ export function hostRecount(
 ): HostedRecount {
   const [{ runtime }, ownNames] = [cluster.system, namesOf(total.options)];
   /** Set while the singleton runs on this node. */
-  let status: RecountStatus | undefined;
+  let status: Recount | undefined;
   let [holdsReadsUntilMs, countedUntilMs] = [Infinity, -Infinity];
-  const Recount = protocol(`${total.name}-recount`, {
+  const Singleton = protocol(`${total.name}-recount`, {
     isCounted: ask<readonly string[], boolean>(),
     setCounted: ask<readonly string[], true>(),
     failed: tell<{ member: string; why: string }>(),
   });
-  const recount = durable(Recount, {
+  const recount = durable(Singleton, {
     state: () => ({ counted: [] as readonly string[] }),
-    onStart: ({ afterCommit, self, stopping: signal }) =>
-      afterCommit(async () => {
-        const own = (status = createRecount({ cluster, total, memberType, signal }, self.ask.setCounted));
+    onStart: (ctx) =>
+      ctx.afterCommit(async () => {
+        const { self, stopping: signal } = ctx;
+        const [call, { setCounted }] = [{ signal, timeoutMs: callTimeoutMs }, self.ask];
+        const own = (status = new Recount({ cluster, total, memberType, call, setCounted }));
         holdsReadsUntilMs = runtime.monotonicMs() + firstPassWaitMs;
         for (let checked = ''; !signal.aborted; await pause(runtime, nodesPollMs, signal)) {
           const nodes = cluster.members().map(({ nodeId, incarnation }) => `${nodeId} ${incarnation}`);
@@ -66,7 +70,7 @@ export function hostRecount(
   });
   const singleton = cluster.singleton(recount, { ...options, name: 'main', hooks: { library: 'helper' } });
   return {
-    warnings: () => status?.warnings() ?? [],
+    warnings: () => [...(status?.warnings() ?? [])],
     reportFailure: (member, why) => void singleton.tell.failed({ member, why }),
     async awaitCount(_, { isWatch, signal }) {
       for (const startMs = runtime.monotonicMs(); runtime.monotonicMs() >= countedUntilMs;) {

@@ -91,7 +91,7 @@ function hostWith(resetOn: ResetOn | undefined, outage: Outage) {
           await sleepOn(cluster, 5);
           if (outage.isDown || (name !== 'load' && outage.failingWrites > 0 && outage.failingWrites--))
             throw new ActorError('ACTOR_STORAGE_UNAVAILABLE', 'down', { outcome: 'none' });
-          return Reflect.apply(store[name]!, store, given) as never;
+          return Reflect.apply(store[name], store, given) as never;
         };
       return { ...store, load: failing('load'), save: failing('save'), append: failing('append') };
     });
@@ -190,7 +190,8 @@ class RestoreModel {
   async #change(id: string): Promise<void> {
     const one = this.#someChange();
     const sent = this.#meter(id)[this.#random.pick(['change', 'change', 'slow'] as const)](one, call);
-    await (one.fail ? expect(sent).rejects.toThrow(/planted/) : sent);
+    if (one.fail) await expect(sent).rejects.toThrow(/planted/);
+    else await sent;
   }
 
   async #burst(id: string, kind: 'plain' | 'reject' | 'big' | 'outage'): Promise<void> {

@@ -1,5 +1,6 @@
 // Gives the hook `readStored` an entity's stored state and items, without activating the entity.
 
+import type { ActorError } from '@actor/core';
 import type { StoredState } from '@actor/core/plugin';
 import { type ItemSource, readItem, readItemPage } from '../collections/item-reads.ts';
 import { ItemNames } from '../collections/item-names.ts';
@@ -41,8 +42,8 @@ export async function readStoredEntity(
   const source: ItemSource = {
     payloads,
     requireItems() {
-      if (store.queueStore === undefined) throw store.itemsError;
-      return store.queueStore.items;
+      if (store.queueStore !== undefined) return store.queueStore.items;
+      throw store.itemsError as ActorError;
     },
     names: generation === undefined ? undefined : new ItemNames(key, generation),
     unsaved: undefined,
