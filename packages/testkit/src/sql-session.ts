@@ -51,9 +51,10 @@ export class SqlTransaction {
     }
     const transaction = new SqlTransaction(client);
     openTransactions.set(client, transaction);
-    await transaction
-      .query('begin')
-      .catch((error: unknown) => transaction.end('rollback').finally(() => Promise.reject(error)));
+    await transaction.query('begin').catch(async (error: unknown) => {
+      await transaction.end('rollback').catch(() => {});
+      throw error;
+    });
     return transaction;
   }
 

@@ -95,7 +95,7 @@ test('strict: true and edition: 2027 are accepted, and strict: false names its u
 });
 
 test('simulated time starts at startAt, stands still during real I/O, and is what Date shows', async () => {
-  const job = workflow(Job, async (run) => {
+  const job = workflow(protocol('job', { run: ask<void, string>() }), async (run) => {
     await run.sleep('pause', 86_400_000);
     return run.step('call', () => setTimeout(20).then(() => new Date().toISOString()), { timeoutMs: 1 });
   });
