@@ -5,7 +5,6 @@ import { EventEmitter, once } from 'node:events';
 import { createServer, get } from 'node:http';
 import { connect as connectHttp2, createServer as createHttp2Server } from 'node:http2';
 import { type AddressInfo, connect } from 'node:net';
-import { promisify } from 'node:util';
 import { defineApp } from '@actor/cluster';
 import {
   ask,
@@ -76,7 +75,7 @@ test('a connection that stays open keeps a rehearsal from starting, whatever its
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const { port } = server.address() as AddressInfo;
   const session = connectHttp2(`http://127.0.0.1:${port}`);
-  onTestFinished(() => (session.destroy(), promisify(server.close).call(server)));
+  onTestFinished(() => (session.destroy(), once(server.close(), 'close').then(() => {})));
   await once(session, 'connect');
   // An idle connection of a pool doesn't keep the process alive.
   session.unref();

@@ -360,8 +360,7 @@ test('an entity outside the sample is imported and checked when something first 
   const { tried, data, notTried } = await rehearse({ ...options, host }, async ({ app }) => {
     expect(await app.exists('w78')).toBe(true);
     // That is more loads than a node runs at once.
-    const balances = await Promise.all(ids.map((id) => app.get(id).ask.read()));
-    expect(new Set(balances)).toEqual(new Set([5]));
+    expect(new Set(await Promise.all(ids.map((id) => app.get(id).ask.read())))).toEqual(new Set([5]));
   });
   expect([tried.entities, notTried]).toEqual([300, []]);
   expect(data).toMatchObject([{ stored: 300, changed: 1, run: [{ sum: { before: 1_500, after: 1_600 } }] }]);

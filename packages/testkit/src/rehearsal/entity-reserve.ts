@@ -5,8 +5,14 @@ import { closeSync, mkdtempSync, openSync, readSync, rmSync, writeFileSync } fro
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type FileRecord, shardOf } from '@actor/core/internal';
-import type { ExportedEntity } from './export-sample.ts';
 import { keyOf } from './findings.ts';
+
+export interface ExportedEntity {
+  readonly type: string;
+  readonly id: string;
+  /** The oldest version of its snapshot and events. Undefined if it has only reminders. */
+  readonly version: number | undefined;
+}
 
 interface ReservedEntity {
   readonly entity: ExportedEntity;

@@ -5,15 +5,8 @@ import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import type { ImportRequest } from '@actor/cluster';
 import { ExportFileError, type ExportHeader, type FileRecord, readRecords } from '@actor/core/internal';
-import type { EntityReserve } from './entity-reserve.ts';
+import type { EntityReserve, ExportedEntity } from './entity-reserve.ts';
 import type { Findings } from './findings.ts';
-
-export interface ExportedEntity {
-  readonly type: string;
-  readonly id: string;
-  /** The oldest version of its snapshot and events. Undefined if it has only reminders. */
-  readonly version: number | undefined;
-}
 
 export interface ExportSample {
   readonly header: ExportHeader;
