@@ -12,7 +12,7 @@ const document = durable(protocol('document', { put: ask(), version: ask() }), {
   state: () => ({ version: 0, text: '' }),
   on: {
     put(ctx, version) {
-      ctx.state = { version, text: `${version} `.repeat(100_000).slice(0, 200_000) };
+      ctx.state = { version, text: ''.padEnd(200_000, String(version)) };
     },
     version: (ctx) => ctx.state.version,
   },

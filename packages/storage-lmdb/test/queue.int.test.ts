@@ -6,7 +6,7 @@ import { join } from 'node:path';
 
 import { systemRuntime } from '@actor/core';
 import { type FileSystem, systemFiles } from '@actor/core/plugin';
-import { type NewMessage, queueCountMax, type RowOptions, type WriteChanges } from '@actor/core/plugin';
+import { type NewMessage, queueCountMax, type SaveWriteOptions, type WriteChanges } from '@actor/core/plugin';
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 
 import { lmdbStateStore, type LmdbStateStore, type LmdbStateStoreOptions } from '../src/index.ts';
@@ -58,7 +58,7 @@ const message = (id: string, receiver = 'k/to'): NewMessage => ({
 const item = (name: string) => ({ name: Buffer.from(name), value: Buffer.from(`value of ${name}`) });
 const queuedIds = async (): Promise<string[]> => (await store.queue.read('k/to', page)).map(({ id }) => id);
 
-async function save(changes: Partial<WriteChanges>, options?: RowOptions): Promise<void> {
+async function save(changes: Partial<WriteChanges>, options?: SaveWriteOptions): Promise<void> {
   const { fence } = await store.load('k/from', 1);
   const next = { epoch: 1, version: fence.version + 1 };
   await store.save('k/from', Buffer.of(1), next, {
