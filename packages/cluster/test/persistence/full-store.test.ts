@@ -5,7 +5,7 @@ import { Simulation } from '@actor/core/testkit';
 import { memoryStorage, raft } from '@actor/raft';
 import { expect, test } from 'vitest';
 import { StoreMonitor } from '../../src/entity-engine/persistence/store-monitor.ts';
-import { type Context, Log, open, type Setup, Witness } from '../durable/harness.ts';
+import { Box, type Context, Log, open, type Setup, Witness } from '../durable/harness.ts';
 
 async function openSmall(config: Setup['config'] = {}) {
   const box = await open({ config, store: memoryStateStore({ totalMaxBytes: 100_000 })() });
@@ -53,6 +53,23 @@ test('a deletion succeeds on a full store if its message is the first one to pas
   await fill();
   const erasure = act((ctx) => (ctx.outbox(Witness, 'audit').tell.note('erased'), ctx.delete()));
   await expect(erasure).resolves.toBeUndefined();
+});
+
+test('a full store accepts the deduplication keys of a deleted entity', async () => {
+  const { act, fill, boxes, register, settle, simulation, warnings } = await openSmall();
+  const add = () => settle(reliable(boxes.get('x')).tell.add(1, { key: 'first', timeoutMs: 5_000 }));
+  await add();
+  await fill();
+  // These messages never fit, and so keep the store above its limit.
+  const grow = register((ctx) => ctx.state.list.push('x'.repeat(40_000)));
+  await act((ctx) => {
+    for (let count = 0; count < 5; count += 1) ctx.outbox(Box, 'other').tell.run(grow);
+    ctx.delete();
+  });
+  await simulation.advance(1_000);
+  expect(warnings).toMatchObject([{ message: expect.stringContaining('the store is full;') }]);
+  await add();
+  expect(await act((ctx) => ctx.state.n)).toBe(0);
 });
 
 test('reminders that a full store rejects back off, and the store is logged once', async () => {
