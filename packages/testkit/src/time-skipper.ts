@@ -26,7 +26,8 @@ export interface SkipRequest {
 
 export class SkipBudgetError extends ActorError {
   constructor(eventsMax: number, nowMs: number, work: string | undefined) {
-    const at = new Date(nowMs).toISOString(); // oxlint-disable-line no-restricted-globals
+    // oxlint-disable-next-line no-restricted-globals -- it formats a given time, and reads no clock
+    const at = new Date(nowMs).toISOString();
     super(
       'ACTOR_ASSERTION',
       `The skip has simulated ${eventsMax} events (eventsMax), and has only reached ${at}${work === undefined ? '' : `, with ${work} due next`}. Skip less, set standalone: true, or raise eventsMax.`,
