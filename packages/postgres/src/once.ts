@@ -27,10 +27,8 @@ export interface OnceOptions {
   readonly keepMs?: number | undefined;
 }
 
-const centuryMs = 3_155_760_000_000;
-
 const onceOptions: OptionTable<OnceOptions> = new OptionTable({
-  keepMs: { rule: rules.whole(1, centuryMs), default: databaseLimits.onceKeepMs },
+  keepMs: { rule: rules.whole(1, databaseLimits.onceKeepMaxMs), default: databaseLimits.onceKeepMs },
 });
 
 const resultMaxBytes = databaseLimits.onceResultMaxBytes;

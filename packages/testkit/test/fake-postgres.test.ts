@@ -160,6 +160,7 @@ test('db.once has the rules of a real key, and forgets it after thirty days or k
   let count = 0;
   const next = () => Promise.resolve((count += 1));
   await expect(db.once('', next)).rejects.toThrow('1 to 500 characters');
+  await expect(db.once('a', next, { keepMs: Infinity })).rejects.toThrow('keepMs');
   await testCluster({ host: () => {}, standalone: true }, async (t) => {
     const both = async () => [await db.once('a', next), await db.once('b', next, { keepMs: dayMs })];
     expect(await both()).toEqual([1, 2]);

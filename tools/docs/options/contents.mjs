@@ -184,6 +184,7 @@ export const contents = {
     'cluster/config/config-check.ts table',
     'core/storage/database-limits.ts keyRules',
     'postgres/outbox.ts argumentRules',
+    'testkit/fake-postgres.ts onceOptions',
     'testkit/sleep-on.ts sleepArguments',
     'testkit/test-handle.ts deployArguments',
     // No application passes these options.

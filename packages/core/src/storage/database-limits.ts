@@ -6,13 +6,14 @@ import { rejectUndoneKey } from '../runtime/system-undo.ts';
 
 /**
  * The default limit of a state and of a queued message, and the limit of a result of `once`, in bytes, and how long
- * `once` retains a key by default.
+ * `once` retains a key by default and at most.
  * @experimental
  */
 export const databaseLimits = {
   valueMaxBytes: 16_777_216,
   onceResultMaxBytes: 1_000_000,
   onceKeepMs: 2_592_000_000,
+  onceKeepMaxMs: 3_155_760_000_000,
 } as const;
 
 const keyRules = new OptionTable<{ key: string }>({
