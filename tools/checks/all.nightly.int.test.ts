@@ -52,7 +52,7 @@ describe('@actor/all, installed from the git URL or from `npm pack` in the root'
   });
 
   test('@actor/all includes the CLI', () => {
-    expect(run(folder, 'npx', '--no-install', '@actor/all', '--help')).toContain('npx @actor/all status');
+    expect(run(folder, 'npx', '--no-install', '@actor/all', '--help')).toContain('Usage: npx @actor/all ');
     expect(run(folder, 'npx', '--no-install', 'actor', '--help')).toMatch(
       /actor cluster FILE.*actor status/s,
     );

@@ -46,7 +46,7 @@ describe('with pnpm', () => {
     const names = ['@actor/serve', '@actor/serve/postgres', '@actor/serve/errors'];
     writeFileSync(join(folder, 'main.js'), `${importsOf(names)}console.log('loaded');`);
     expect(run(folder, process.execPath, 'main.js')).toBe('loaded\n');
-    expect(run(folder, 'node_modules/.bin/actor', '--help')).toContain('npx @actor/serve status');
+    expect(run(folder, 'node_modules/.bin/actor', '--help')).toContain('Usage: npx @actor/serve ');
   });
 
   test('the second command in the README of testkit installs all that its client imports', () => {

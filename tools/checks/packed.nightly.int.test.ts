@@ -162,7 +162,7 @@ describe('the packed packages', () => {
   );
 
   test('the packed packages include the CLI', () => {
-    expect(run(folder, 'npx', '--no-install', '@actor/ops', '--help')).toContain('npx @actor/ops status');
+    expect(run(folder, 'npx', '--no-install', '@actor/ops', '--help')).toContain('Usage: npx @actor/ops ');
   });
 
   test('the packed packages serve the console without a bundler', () => {

@@ -29,7 +29,6 @@ for (const file of readdirSync(dist, { recursive: true, withFileTypes: true })) 
     .replaceAll(/(\bfrom |\bimport\()(['"])@actor\//g, '$1$2@actor/all/')
     // In this build, the commands are part of `@actor/all`. Of several commands, npx runs the one that is named
     // after the package, so the manifest also lists `actor-ops` as `all`.
-    .replaceAll('@actor/ops/package.json', '@actor/all/package.json')
     .replaceAll('npx @actor/ops', 'npx @actor/all')
     .replaceAll('npx @actor/serve', 'npx --no-install actor');
   writeFileSync(path, text);

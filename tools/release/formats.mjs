@@ -18,8 +18,11 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 
 /** The modules that are started by their paths: core's worker thread, the CLIs, and what they run in an application. */
 const programs = ['threads/system-entry.js', 'cli/main.js', 'cli/dev-hook.js', 'cli/cluster-node.js'];
-/** The module that finds the worker's entry point relative to its own file, so it must keep its path. */
-const workerLocator = { name: 'runtime/system-worker-url', test: /system-worker-url\.js$/ };
+/** The modules that find a program relative to their own file, so they must keep their paths. */
+const locators = [
+  { name: 'runtime/system-worker-url', test: /system-worker-url\.js$/ },
+  { name: 'cli/dev-hook-url', test: /dev-hook-url\.js$/ },
+];
 
 /**
  * Writes the ES modules and the CommonJS files of one package.
@@ -40,8 +43,9 @@ export async function buildFormats(source, entryPoints, targets) {
       dir: targets.esm,
       format: 'esm',
       entryFileNames: '[name].js',
-      chunkFileNames: ({ name }) => (name === workerLocator.name ? '[name].js' : 'shared-[hash].js'),
-      codeSplitting: { groups: [workerLocator] },
+      chunkFileNames: ({ name }) =>
+        locators.some((one) => one.name === name) ? '[name].js' : 'shared-[hash].js',
+      codeSplitting: { groups: locators },
       minifyInternalExports: false,
       comments: { annotation: true, jsdoc: false },
       sourcemap: compiled.every((path) => existsSync(`${path}.map`)),

@@ -109,7 +109,7 @@ test('a backup that is denied, damaged or interrupted leaves the previous file u
   const failure = async (...args: Parameters<typeof cli>): Promise<string> =>
     cli(...args).then(({ code, text }) => `${code} ${text}`);
   expect(await failure(token, 'backup', file)).toMatch(/^3 .*denied the backup.*backupToken/);
-  expect(await failure(backupToken, 'backup')).toMatch(/^2 .*Usage: backup FILE/);
+  expect(await failure(backupToken, 'backup')).toMatch(/^2 .*missing required argument 'file'/);
   expect(await failure(backupToken, 'backup', join(folder, 'none', 'x'))).toMatch(/^1 .*ENOENT/);
   vi.spyOn(cluster, 'streamBackup')
     .mockImplementationOnce(async function* () {

@@ -144,22 +144,12 @@ describe('the command line', () => {
     const program = fileURLToPath(new URL('../dist/cli/main.js', import.meta.url));
     const execCli = (...args: readonly string[]) =>
       promisify(execFile)(process.execPath, [program, ...args], { env: { ACTOR_OPS_URL: url } });
-    expect((await execCli('--help')).stdout).toContain('npx @actor/ops status');
-    const env = { ACTOR_OPS_COMMAND: 'node ops.js' };
-    const wrapped = await promisify(execFile)(process.execPath, [program, '--help'], { env });
-    expect(wrapped.stdout).toMatch(/node ops\.js +status/);
+    expect((await execCli('--help')).stdout).toMatch(/^Usage: npx @actor\/ops .*status.*Exit codes/s);
     await expect(execCli('nothing')).rejects.toMatchObject({ code: 2, stdout: '' });
     await expect(execCli('status')).rejects.toMatchObject({
       code: 3,
       stderr: expect.stringMatching(/token/),
     });
-  });
-
-  test('a wrapper prints a message as it is, even if a value in it looks like a command', async () => {
-    const shell = new FakeShell();
-    Object.assign(shell.env, { ACTOR_OPS_COMMAND: 'node ops.js' });
-    await run(['entities', 'show', 'actor-ops notes', '1'], shell);
-    expect(shell.stderr).toContain('"actor-ops notes"');
   });
 
   test('leave makes the named node leave the cluster', async () => {

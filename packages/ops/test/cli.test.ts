@@ -1,5 +1,4 @@
 import { describe, expect, test } from 'vitest';
-import { readArguments } from '../src/cli/arguments.ts';
 import { diffReports } from '../src/cli/watch-events.ts';
 import { formatStatus, formatStatusJson } from '../src/cli/status.ts';
 import { raftNodesPanel, shardsPanel, shardRows } from '../src/cli/tables.ts';
@@ -8,6 +7,7 @@ import { formatTopLines } from '../src/cli/top.ts';
 import { buildReport, type ClusterReport } from '../src/page/report.ts';
 import { numberColumn, textColumn } from '../src/page/panel.ts';
 import type { Snapshot } from '../src/page/snapshot.ts';
+import { parse } from './parsing.ts';
 import {
   cluster,
   fullMailbox,
@@ -20,38 +20,36 @@ import {
 } from './snapshots.ts';
 
 describe('arguments', () => {
-  test('command-line options override environment variables, which override the defaults', () => {
-    expect(readArguments(['status'], {})).toMatchObject({
+  test('command-line options override environment variables, which override the defaults', async () => {
+    expect((await parse(['status'])).address).toMatchObject({
       url: new URL('http://127.0.0.1:9464'),
       token: undefined,
     });
     const env = { ACTOR_OPS_URL: 'https://ops.example/shop', ACTOR_OPS_TOKEN: 'theirs' };
-    expect(readArguments(['status'], env)).toMatchObject({
+    expect((await parse(['status'], env)).address).toMatchObject({
       url: new URL('https://ops.example/shop/'),
       token: 'theirs',
     });
-    const parsed = readArguments(['leave', 'node-3', '--url', 'node-3:9464', '--token=mine'], env);
-    expect(parsed).toMatchObject({ nodeId: 'node-3', url: new URL('http://node-3:9464/'), token: 'mine' });
+    const { address } = await parse(['--url', 'node-3:9464', 'leave', 'node-3', '--token=mine'], env);
+    expect(address).toMatchObject({ url: new URL('http://node-3:9464/'), token: 'mine' });
+  });
+
+  test('a negative number is an argument, and not an option', async () => {
+    expect(await parse(['entities', 'call', 'wallet', 'ada', 'add', '-5'])).toMatchObject({ code: 0 });
   });
 
   test.each([
-    [
-      ['stauts'],
-      'Unknown command "stauts". Use one of: status, top, shards, raft, workflows, entities, outbox, work, watch, leave, set, set-cluster, upgrade, backup, resume, export, import, dev. See --help.',
-    ],
-    [['status', '--jsn'], "Unknown option '--jsn'. See --help."],
-    [['status', 'node-1'], 'Unexpected argument "node-1": status takes no arguments. See --help.'],
-    [['leave'], 'Missing node name. Usage: leave NODE. See --help.'],
-    [
-      ['top', '--interval-ms', '10'],
-      '--interval-ms must be an integer of at least 500, not "10". See --help.',
-    ],
-    [
-      ['status', '--url', 'ftp://a'],
-      '"ftp://a" is not a valid admin endpoint URL. Use the form http://host:9464. See --help.',
-    ],
-  ])('the arguments %j throw a usage error with exit code 2', (args, message) => {
-    expect(() => readArguments(args, {})).toThrow(expect.objectContaining({ message, exitCode: 2 }));
+    [[], 'Usage: npx @actor/ops [options] [command]'],
+    [['stauts'], "unknown command 'stauts'\n(Did you mean status?)"],
+    [['status', '--jsn'], "unknown option '--jsn'\n(Did you mean --json?)"],
+    [['status', 'node-1'], "too many arguments for 'status'"],
+    [['leave'], 'Usage: npx @actor/ops leave [options] <node>'],
+    [['entities', 'show', 'cart', ''], 'The argument "id" is empty.'],
+    [['entities', 'call', 'cart', 'ada', 'add', '{a:', '1}'], 'Put the JSON in single quotes'],
+    [['top', '--interval-ms', '10'], "'10' is invalid. It must be an integer of at least 500."],
+    [['status', '--url', 'ftp://a'], '"ftp://a" is not a valid admin endpoint URL.'],
+  ])('the arguments %j are a usage error', async (args, message) => {
+    expect(await parse(args)).toEqual({ code: 2, stderr: expect.stringContaining(message) });
   });
 });
 

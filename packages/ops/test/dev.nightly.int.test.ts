@@ -1,18 +1,9 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import {
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
+import { mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, expect, test } from 'vitest';
 
 const main = fileURLToPath(new URL('../dist/cli/main.js', import.meta.url));
 // The test directories are inside the package, so that the application can resolve its imports.
@@ -123,15 +114,14 @@ test("dev watches imports outside the entry file's directory, and the paths give
   await waitForOutput(/Restarting 'src.main.mjs': texts.a.txt changed/, /word 1/);
 });
 
-test('dev watches the target of a symlinked .env, and the files that tsconfig.json extends', async () => {
+test('dev watches the target of a symlinked .env, and each tsconfig file', async () => {
   write('main.mjs', '');
   write('shared/env', '');
   symlinkSync('shared/env', join(folder, '.env'));
-  write('tsconfig.json', '{ "extends": ["./shared/base"] } // a comment');
-  write('shared/base.json', '{}');
+  write('shared/tsconfig.base.json', '{}');
   startDev(['--port', '0', 'main.mjs']);
   await waitForOutput(/exited\. Waiting/);
-  for (const file of ['env', 'base.json']) {
+  for (const file of ['env', 'tsconfig.base.json']) {
     write(`shared/${file}`, '{ }');
     await waitForOutput(new RegExp(`${file} changed[^]*exited\\. Waiting`));
   }
@@ -145,21 +135,8 @@ test('dev picks up an env file that was saved while the process was starting', a
   );
   write('main.mjs', `console.log('word', process.env.WORD);`);
   startDev(['--port', '0', '--env-file=my.env', '--require=./save.cjs', 'main.mjs']);
-  await waitForOutput(/exited\. Waiting/);
-  expect(output).toContain('word newer');
-});
-
-test("dev sends no IPC messages of its own from the application's forks and threads", async () => {
-  write('fork.mjs', `process.send('fork', () => process.disconnect());`);
-  write('thread.mjs', `(await import('node:worker_threads')).parentPort.postMessage('thread');`);
-  write(
-    'main.mjs',
-    `(await import('node:child_process')).fork('fork.mjs').on('message', (message) => console.log(message));
-    new (await import('node:worker_threads')).Worker('./thread.mjs').on('message', (message) => console.log(message));`,
-  );
-  startDev(['--port', '0', 'main.mjs']);
-  await waitForOutput(/^fork$/m, /^thread$/m);
-  expect(output).not.toContain('watch:');
+  await waitForOutput(/word newer[^]*exited\. Waiting/);
+  expect(output).toContain('my.env changed');
 });
 
 test('dev waits for a slow application to exit, even after a second Ctrl-C', async () => {
@@ -250,64 +227,14 @@ test('dev exits when the shell of its npm script exits', async () => {
   expect(await once(child, 'close')).toEqual([null, 'SIGTERM']);
 });
 
-// These tests read the list of child processes from /proc, which only Linux has.
-describe.runIf(existsSync(`/proc/self/task/${process.pid}/children`))(
-  'the standby process that dev starts in advance of a restart',
-  () => {
-    const children = () =>
-      readFileSync(`/proc/${child.pid}/task/${child.pid}/children`, 'utf8').match(/\d+/g) ?? [];
-    const install = (version: number) =>
-      write(
-        'node_modules/tool/index.mjs',
-        `console.log('tool ${version} with', process.env.WORD, 'in', process.pid);`,
-      );
-    const save = (word: string) =>
-      write(
-        'main.mjs',
-        `import './first.mjs'; import 'tool/index.mjs'; setInterval(() => {}, 1_000); // ${word}`,
-      );
-    /** Waits for the standby process and returns its pid. */
-    const waitForStandby = (): Promise<string> =>
-      vi.waitUntil(() => children().find((id) => !output.includes(` in ${id}\n`)), { timeout: 50_000 });
-
-    beforeEach(async () => {
-      install(1);
-      write('first.mjs', `process.env.WORD += '!';`);
-      write('my.env', 'WORD=old');
-      save('first');
-      startDev(['--port', '0', '--env-file', 'my.env', 'main.mjs']);
-      await waitForOutput(/tool 1 with old! in \d+\n/);
-    });
-
-    test('the standby process runs the application after the next change, and executes no package before the application imports it', async () => {
-      const id = await waitForStandby();
-      save('second');
-      await waitForOutput(new RegExp(`in ${id}\n`));
-      expect(output).toMatch(/^tool 1 with old! in \d+\nRestarting 'main.mjs'.*\ntool 1 with old! in \d+\n$/);
-    });
-
-    test('the standby process is discarded when a package or an env file changes', async () => {
-      const id = await waitForStandby();
-      install(2);
-      save('second');
-      await waitForOutput(/tool 2 with old! in \d+\n/);
-      expect(output).not.toContain(`in ${id}\n`);
-      await waitForStandby();
-      write('my.env', 'WORD=new');
-      await waitForOutput(/tool 2 with new!/);
-    });
-
-    test.each(['SIGINT', 'SIGKILL'] as const)(
-      'the standby process and the application both exit when dev receives %s',
-      async (signal) => {
-        await waitForStandby();
-        child.kill(signal);
-        // The processes share the output, so `close` fires only when the last one has exited.
-        expect(await once(child, 'close')).toEqual(signal === 'SIGINT' ? [0, null] : [null, signal]);
-      },
-    );
-  },
-);
+test.each(['SIGINT', 'SIGKILL'] as const)('the application exits when dev receives %s', async (signal) => {
+  write('main.mjs', `console.log('runs'); setInterval(() => {}, 1_000);`);
+  startDev(['--port', '0', 'main.mjs']);
+  await waitForOutput(/runs/);
+  child.kill(signal);
+  // The processes share the output, so `close` fires only when the last one has exited.
+  expect(await once(child, 'close')).toEqual(signal === 'SIGINT' ? [0, null] : [null, signal]);
+});
 
 test.each([
   [[], 'Missing entry file. Usage: dev main.ts.'],

@@ -8,8 +8,7 @@ import { workflow, workflows } from '@actor/workflow';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
 import type { AdminClient } from '../src/cli/admin-client.ts';
-import { readArguments } from '../src/cli/arguments.ts';
-import { runOutboxCommand } from '../src/cli/outbox.ts';
+import { run } from '../src/cli/run.ts';
 import { CliError } from '../src/cli/shell.ts';
 import { findProblems } from '../src/page/report.ts';
 
@@ -55,16 +54,18 @@ async function startFleet() {
       : cluster.askConsole(name, question);
   const retryAll = async (...flags: string[]) => {
     const captured = { out: '', stderr: '' };
-    const command =
-      readArguments(['outbox', 'retry', 'device', '--all', ...flags], {}) ?? expect.unreachable();
     const code = await simulation.settle(
-      runOutboxCommand(command, { askConsole } as AdminClient, {
-        env: {},
-        signal: new AbortController().signal,
-        screen: undefined,
-        print: (text) => void (captured.out += text),
-        printError: (text) => void (captured.stderr += text),
-      }),
+      run(
+        ['outbox', 'retry', 'device', '--all', ...flags],
+        {
+          env: {},
+          signal: new AbortController().signal,
+          screen: undefined,
+          print: (text) => void (captured.out += text),
+          printError: (text) => void (captured.stderr += text),
+        },
+        { connect: () => ({ askConsole }) as AdminClient },
+      ),
     );
     return { code, ...captured };
   };
@@ -96,7 +97,7 @@ test('retry --all finds waiting messages of many receivers and behind a backlog,
   expect((await retryAll('--dry-run', '--message=reading', '--receiver-type=tenant')).out).toContain(
     'and 212 waiting messages',
   );
-  await expect(retryAll()).rejects.toThrow('add --yes');
+  expect(await retryAll()).toMatchObject({ code: 2, stderr: expect.stringContaining('add --yes') });
   for (const filter of ['--message=other', '--receiver-type=ten'])
     expect((await retryAll('--yes', filter)).out).toBe('0 retried.\n');
   expect((await retryAll('--yes', '--since=1h')).stderr).toContain('match only dead letters');

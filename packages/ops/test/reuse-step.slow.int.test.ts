@@ -53,7 +53,7 @@ test('workflows retry --reuse confirms the named step of one run, and nothing el
   const { url, one, effects } = await startNodeWithRun();
   expect(await retryCommand(url, '--all --yes --reuse=release')).toEqual({
     code: 2,
-    output: expect.stringContaining('--reuse is not an option'),
+    output: expect.stringContaining("'--reuse <step>' cannot be used with option '--all'"),
   });
   expect(await retryCommand(url, '1 --reuse=mail')).toEqual({
     code: 2,

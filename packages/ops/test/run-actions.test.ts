@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { readArguments } from '../src/cli/arguments.ts';
+import { parse } from './parsing.ts';
 import { idsWithResult } from '../src/page/bulk.ts';
 import { applyBulkAction, type SendRunMessage } from '../src/page/run-actions.ts';
 
@@ -55,26 +55,29 @@ test('a bulk cancel skips a run that is no longer in the listed state', async ()
 
 test.each([
   ['workflows cancel order 7 --all', '--all takes no ID'],
-  ['workflows cancel order --all --error=', '--error needs the text'],
+  ['workflows cancel order --all --error=', '--error needs a value'],
   ['workflows list order --state=done --error=money', 'has no error'],
-  ['workflows cancel order --all --limit=5', '--limit is not an option'],
-  ['workflows cancel order --all --state=done', 'has already finished'],
-  ['workflows retry order 7 --error=bank', '--error is not an option'],
-  ['workflows retry order', 'Usage: "workflows retry WORKFLOW ID"'],
-  ['workflows list order --state=failed', '--state must be one of stuck,'],
-  ['workflows list order --limit=0', '--limit must be an integer'],
-  ['workflows retry order 7 --dry-run', '--dry-run is not an option'],
-  ['workflows retry order --all --step=', '--step needs the text'],
-  ['workflows retry order --all --since=', '"since" must be a time'],
+  ['workflows cancel order --all --limit=5', "unknown option '--limit"],
+  ['workflows cancel order --all --state=done', "'done' is invalid"],
+  ['workflows retry order 7 --error=bank', '--error needs --all'],
+  ['workflows retry order', 'Pass an ID, or --all'],
+  ['workflows list order --state=failed', 'Allowed choices are stuck,'],
+  ['workflows list order --limit=0', 'must be an integer from 1'],
+  ['workflows retry order 7 --dry-run', '--dry-run needs --all'],
+  ['workflows retry order --all --step=', '--step needs a value'],
+  ['workflows retry order --all --since=', '--since needs a value'],
   ['workflows list order --since=1h --before=2h', '"since" must be earlier'],
-  ['workflows list order --message=credit', '--message is not an option'],
+  ['workflows list order --message=credit', "unknown option '--message"],
+  ['workflows cancel order --all --yes --reason --dry-run', '--reason needs a value'],
+  ['workflows retry order --all --since=noon', '"since" must be a time'],
+  ['work list ada --kind=run', '--kind needs --failed'],
   ['outbox retry account 1.a --all', '--all takes no ID'],
-  ['outbox retry account 1.a --dry-run', '--dry-run is not an option'],
-  ['outbox retry account --all --step=pay', '--step is not an option'],
-  ['outbox retry account --all --type=mail', '--type is not an option'],
-  ['outbox delete account --all', 'Usage: "outbox'],
-  ['status --dry-run', '--dry-run is not an option of "status"'],
-  ['workflows --error=bank', '--error is not an option of "workflows"'],
-])('the command "%s" throws a usage error', (line, why) => {
-  expect(() => readArguments(line.split(' '), {})).toThrow(why);
+  ['outbox retry account 1.a --dry-run', '--dry-run needs --all'],
+  ['outbox retry account --all --step=pay', "unknown option '--step"],
+  ['outbox retry account --all --type=mail', "unknown option '--type"],
+  ['outbox delete account --all', "unknown option '--all'"],
+  ['status --dry-run', "unknown option '--dry-run"],
+  ['workflows --error=bank', "unknown option '--error"],
+])('the command "%s" is a usage error', async (line, why) => {
+  expect(await parse(line.split(' '))).toEqual({ code: 2, stderr: expect.stringContaining(why) });
 });

@@ -4,7 +4,7 @@ import { Simulation } from '@actor/core/testkit';
 import { expect, test } from 'vitest';
 import { AccessControl } from '../src/access.ts';
 import { AuditLog } from '../src/audit-log.ts';
-import { readArguments } from '../src/cli/arguments.ts';
+import { parse } from './parsing.ts';
 import { admin } from '../src/index.ts';
 
 const token = 'a-token-of-sixteen-bytes';
@@ -33,14 +33,12 @@ test.each([
   ['a character beyond Latin-1', `${token}ő`, /HTTP header cannot carry/],
   ['two lines', `${token}\n${token}`, /line break/],
   ['more characters than a header allows', token.repeat(1_000), /too long/],
-])('a token with %s is rejected without being quoted', (_, given, why) => {
-  for (const use of [
-    () => admin({ token: given }),
-    () => readArguments(['status'], { ACTOR_OPS_TOKEN: given }),
-  ]) {
-    expect(use).toThrow(why);
-    expect(use).not.toThrow(token);
-  }
+])('a token with %s is rejected without being quoted', async (_, given, why) => {
+  expect(() => admin({ token: given })).toThrow(why);
+  expect(() => admin({ token: given })).not.toThrow(token);
+  const { stderr } = await parse(['status'], { ACTOR_OPS_TOKEN: given });
+  expect(stderr).toMatch(why);
+  expect(stderr).not.toContain(token);
 });
 
 test('whitespace does not count towards the length of a token', () => {

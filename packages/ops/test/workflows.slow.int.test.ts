@@ -117,7 +117,7 @@ test('the workflows command counts, lists, shows, retries and cancels runs, and 
     .toMatch(/^1 .*parcel +2 .* b .* label +no <b>paper/s);
   expect(await command(token)).toMatch(/^1 (?!.*paper).*requires the "read" permission.*parcel +2 /s);
   expect(await command('bob', 'retry', 'parcel', 'a')).toMatch(/^3 .*requires the "call" permission/);
-  expect(await command('ann', 'retry', 'parcel')).toMatch(/^2 Usage: "workflows retry WORKFLOW ID"/);
+  expect(await command('ann', 'retry', 'parcel')).toMatch(/^2 Pass an ID, or --all/);
   expect(await command('ann', 'retry', 'parcel', 'c')).toBe('1 The run parcel/c does not exist.\n');
   expect(await command('ann', 'cancel', 'parcel', 'k/batch-0')).toBe(
     '1 The run parcel/k/batch-0 does not exist.\n',

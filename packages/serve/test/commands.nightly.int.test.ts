@@ -93,10 +93,10 @@ test('backup, recover and restore work on the data directory of a Raft node', as
 });
 
 test.each([
-  ['restore backup --verfy', 'Unknown option "--verfy"'],
-  ['restore backup --verify=false', 'Unknown option "--verify=false"'],
-  ['recover --accept-loss', 'Usage: npx @actor/serve recover CLUSTER_NAME [--accept-loss]'],
-  ['cluster main.js --nodes 5', 'Unknown option "--nodes"'],
+  ['restore backup --verfy', "unknown option '--verfy'"],
+  ['restore backup --verify=false', "unknown option '--verify=false'"],
+  ['recover --accept-loss', 'Usage: npx @actor/serve recover [options] <cluster-name>'],
+  ['cluster main.js --nodes 5', "unknown option '--nodes'"],
   ['cluster absent.js', "absent.js doesn't exist"],
   ['dev main.js --port 4000', 'Nothing can follow FILE'],
   ['status --verify', '--verify'],
@@ -110,8 +110,8 @@ test.each([
 
 test('the help lists the commands of both packages', async () => {
   const { run } = await createProject();
-  const output = expect.stringMatching(/npx @actor\/serve restore FILE.*npx @actor\/serve status/s);
-  expect(await run(cliFile, {}, 'restore', '--help')).toEqual({ code: 0, output });
+  const output = expect.stringMatching(/Usage: npx @actor\/serve .*status.*restore/s);
+  expect(await run(cliFile, {}, '--help')).toEqual({ code: 0, output });
   expect(await run(cliFile, {})).toEqual({ code: 2, output });
 });
 

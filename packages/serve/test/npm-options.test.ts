@@ -1,11 +1,15 @@
 // Tests which commands are refused under npm. `commands.nightly.int.test.ts` runs the real npm.
 
 import { expect, test } from 'vitest';
-import { formatHelp } from '../../ops/src/cli/help.ts';
 import { findLostOption } from '../src/cli/npm-options.ts';
 
 const npx = { npm_config_user_agent: 'npm/11.0.0 node/v24.0.0', npm_command: 'exec', npm_config_yes: 'true' };
 const script = { ...npx, npm_command: 'run-script' };
+const command = (...names: string[]) => ({
+  options: names.map((name) => ({ name: () => name })),
+  commands: [],
+});
+const program = { ...command('json'), commands: [command('verify', 'dry-run', 'yes', 'key')] };
 const call = 'entities call wallet ada add 500';
 
 test.each([
@@ -15,8 +19,8 @@ test.each([
   ['import ada.jsonl --dry-run', npx],
   ['dev src/main.ts', script],
   ['cluster src/main.ts', script],
-])('"%s" runs with %j', (command, env) => {
-  expect(findLostOption(command.split(' '), env)).toBeUndefined();
+])('"%s" runs with %j', (line, env) => {
+  expect(findLostOption(line.split(' '), env, program)).toBeUndefined();
 });
 
 test.each([
@@ -28,15 +32,9 @@ test.each([
   ],
   ['restore backup', script, "An npm script can't run this command"],
   ['restore backup', { ...npx, npm_config_verify: 'true' }, 'npm did not pass on --verify'],
+  ['import ada.jsonl', { ...npx, npm_config_dry_run: 'true' }, 'npm did not pass on --dry-run'],
   ['dev src/main.ts', { ...script, npm_config_env_file: '.env.test' }, 'npm did not pass on --env-file'],
   ['dev src/main.ts', { ...script, npm_config_port: '4000' }, 'npm did not pass on --port'],
-])('"%s" is refused with %j', (command, env, message) => {
-  expect(findLostOption(command.split(' '), env)).toContain(message);
-});
-
-test('the loss of every option of actor-ops is noticed, if npm reports it', () => {
-  const options = [...formatHelp(undefined).matchAll(/^ {2}--([a-z-]+)/gm)].map(([, name = '']) => name);
-  const isNoticed = (name: string) =>
-    findLostOption(['status'], { ...npx, [`npm_config_${name.replaceAll('-', '_')}`]: 'true' }) !== undefined;
-  expect(options.filter((name) => !isNoticed(name))).toEqual(['yes', 'key', 'before']);
+])('"%s" is refused with %j', (line, env, message) => {
+  expect(findLostOption(line.split(' '), env, program)).toContain(message);
 });

@@ -75,7 +75,7 @@ test("the command's help and errors name only the commands and settings of serve
     expect(output).not.toMatch(/admin\(\)|actor-ops|ACTOR_OPS/);
     return output;
   }
-  expect((await outputOf('--help')).match(/serve dev /g)).toHaveLength(1);
+  expect((await outputOf('--help')).match(/^ +dev /gm)).toHaveLength(1);
   expect(await outputOf('status')).toContain('refused the connection');
   for (const variables of [{ NODE_ENV: 'development' }, standalone]) {
     const node = await start(variables);

@@ -1,6 +1,6 @@
 // Tests how `serve` and its backends read environment variables and `.env`. No node is started.
 
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import os, { type NetworkInterfaceInfo, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ClusterManager, defineApp } from '@actor/cluster';
@@ -22,7 +22,7 @@ afterAll(() => rmSync(scratch, { recursive: true }));
 async function withSettings(
   variables: NodeJS.ProcessEnv,
   read: () => unknown,
-  file?: string | Buffer | typeof mkdirSync,
+  file?: string | Buffer | ((path: string) => void),
 ): Promise<unknown> {
   const cwd = mkdtempSync(join(scratch, 'app-'));
   if (typeof file === 'function') file(join(cwd, '.env'));
@@ -300,22 +300,19 @@ test('the types of the handles and the dependencies come from the application', 
   expectTypeOf(serveAll).returns.resolves.toEqualTypeOf<ServedApp<{ limit: number }>>();
 });
 
-const saved = `\uFEFFSTANDALONE=true\r\n \r\nADMIN_PORT=\r\nPORT = 3005 # ours\r\n# note\r\nDATA_DIR=C:\\new#1\r\nexport ADMIN_TOKEN="${secret}"`;
-test.each(['utf8', 'utf16le'] as const)(
-  'a .env file that was saved on Windows as %s is read',
-  async (encoding) => {
-    expect(await withSettings({ PORT: '' }, readAll, Buffer.from(saved, encoding))).toMatchObject({
-      ...standalone,
-      adminPort: 9_464,
-      httpPort: 3_005,
-      dataDir: 'C:\\new#1',
-    });
-  },
-);
+const saved = `\uFEFFSTANDALONE=true\r\n \r\nADMIN_PORT=\r\nPORT = 3005 # ours\r\n# note\r\nDATA_DIR='C:\\new#1'\r\nexport ADMIN_TOKEN="${secret}"`;
+test('a .env file that was saved on Windows is read', async () => {
+  expect(await withSettings({ PORT: '' }, readAll, saved)).toMatchObject({
+    ...standalone,
+    adminPort: 9_464,
+    httpPort: 3_005,
+    dataDir: 'C:\\new#1',
+  });
+});
 
 test('a .env file may have values of several lines, any quotes, and dotted names', async () => {
   const lines = ['KEY="-----BEGIN-----', '', '# ab=', '-----END-----"', 'A="1"#c', 'log.max-size=2'];
-  const file = [saved, ...lines, "B=`it's`", 'C="{"a":"#1"}"', String.raw`D="a\nb"`, 'E: 3'].join('\r\n');
+  const file = [saved, ...lines, "B=`it's`", `C='{"a":"#1"}'`, String.raw`D="a\nb"`, 'E: 3'].join('\r\n');
   expect(await withSettings({}, () => process.env, file)).toMatchObject({
     KEY: '-----BEGIN-----\n\n# ab=\n-----END-----',
     ...{ A: '1', 'log.max-size': '2', B: "it's", C: '{"a":"#1"}', D: 'a\nb', E: '3' },
@@ -327,11 +324,14 @@ test('the environment takes precedence over .env', async () => {
 });
 
 test.each([
-  ['A=1\nPORT 3005', 'line 2 must have the form NAME=value'],
-  ['A="open', 'line 1 must have the form NAME=value'],
-  ['A="1\n2"\nB="open\nC="3"', 'line 3 must have the form NAME=value'],
-  [Buffer.concat([Buffer.from('A=1\n'), Buffer.from('B=2', 'utf16le')]), 'line 2 is not UTF-8'],
-  [mkdirSync, 'EISDIR'],
-])('an unreadable .env ends the process and names the cause (%#)', async (file, cause) => {
-  expect(await withSettings({}, () => 'read', file)).toContain(`Can't read .env: ${cause}`);
+  ['a comment in Windows-1252', Buffer.from('# Größe\nPORT=3005', 'latin1'), 3_005],
+  ['a line with only a name', 'HOME\nPORT=3005', 3_005],
+  ['the folder of a Python environment', mkdirSync, 3_000],
+])('%s as .env does not end the process', async (_, file, port) => {
+  expect(await withSettings({}, readHttpPort, file)).toBe(port);
+});
+
+test('an unreadable .env ends the process and names the cause', async () => {
+  const linkToItself = (path: string) => symlinkSync(path, path);
+  expect(await withSettings({}, () => 'read', linkToItself)).toContain("Can't read .env: ELOOP");
 });

@@ -3,7 +3,7 @@
 import type { ClusterManager } from '@actor/cluster';
 import { afterAll, beforeAll, expect } from 'vitest';
 import { importRecords } from '../../../packages/ops/src/cli/transfer/import-run.ts';
-import type { ImportChoices } from '../../../packages/ops/src/cli/transfer/transfer-arguments.ts';
+import type { ImportChoices } from '../../../packages/ops/src/cli/transfer/import-run.ts';
 import type { Call } from '../data/application.ts';
 import { deployArchive, type ObservedArchive } from '../data/archive/app.ts';
 import type { Fixture } from '../data/fixture.ts';

@@ -1,20 +1,29 @@
-// Describes how the user has started the CLI, so that its help names commands and settings that the user has. A node
-// can't know that, so its advice names only the subcommand, as in `run the CLI command "upgrade"`, and is printed as it is.
+// Describes the program that runs the CLI, so that its help and errors name commands and settings that the user has. A
+// node can't know that, so its advice names only the subcommand, as in `run the CLI command "upgrade"`.
 
+import type { Command } from 'commander';
+
+/** @experimental */
 export interface Launcher {
   /** The command that precedes a subcommand, such as `npx @actor/ops`. */
   readonly command: string;
-  /** `@actor/serve` opens the admin endpoint itself, and has its own variables and help for `dev`. */
-  readonly isServe: boolean;
+  /** True if the application doesn't call `admin()` itself. */
+  readonly opensEndpoint: boolean;
+  /** The default of `--url`, in words. */
+  readonly urlSource: string;
   readonly tokenVariable: string;
+  /** Resolves with the defaults of `--url` and `--token`, for those that `ACTOR_OPS_*` doesn't set. */
+  readonly findEndpoint: () => Promise<{ readonly url: string; readonly token?: string | undefined }>;
+  /** The error for a call without `--key`, if a package manager may have dropped that option. */
+  readonly missingKeyError?: string | undefined;
+  /** Adds the launcher's own commands, before the arguments are parsed. */
+  readonly extend?: (program: Command) => void;
 }
 
-/** @param wrapper - The command that runs the CLI, if there is one. */
-export function describeLauncher(wrapper: string | undefined): Launcher {
-  const isServe = wrapper === 'npx @actor/serve';
-  return {
-    command: wrapper || 'npx @actor/ops',
-    isServe,
-    tokenVariable: isServe ? 'ADMIN_TOKEN' : 'ACTOR_OPS_TOKEN',
-  };
-}
+export const opsLauncher: Launcher = {
+  command: 'npx @actor/ops',
+  opensEndpoint: false,
+  urlSource: 'ACTOR_OPS_URL or http://127.0.0.1:9464',
+  tokenVariable: 'ACTOR_OPS_TOKEN',
+  findEndpoint: () => Promise.resolve({ url: 'http://127.0.0.1:9464' }),
+};

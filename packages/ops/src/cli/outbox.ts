@@ -3,6 +3,7 @@
 import type { OutboxPageRequest, ShownOutboxMessage } from '@actor/cluster';
 import { idsWithResult, summarizeResults } from '../page/bulk.ts';
 import {
+  type DeadLetterFilter,
   describeDeadLetterFilter,
   describeRetryResult,
   incompleteDeadLettersNote,
@@ -12,60 +13,70 @@ import {
 } from './dead-letters.ts';
 import { formatDuration, pluralize } from '../page/format.ts';
 import { listBacklogs, listDeadLetterStores } from '../page/outbox.ts';
-import type { AdminClient } from './admin-client.ts';
-import type { Command } from './arguments.ts';
+import type { AdminClient, CommandContext } from './admin-client.ts';
 import { createBulkOptions, requireConfirmation } from './bulk-command.ts';
-import type { RetryAllCommand } from './outbox-arguments.ts';
+import type { BulkChoices } from './options.ts';
 import { listPostponedMessages, retryPostponedMessages } from './postponed-messages.ts';
 import { withReadProgress } from './progress.ts';
 import { exitCode, type Shell } from './shell.ts';
 import { sanitizeText } from './text.ts';
 
 /** Prints the data as JSON with `--json`, and otherwise the lines. */
-type Print = (data: object, lines: readonly string[]) => void;
+const print = ({ isJson, shell }: CommandContext, data: object, lines: readonly string[]): void =>
+  shell.print(`${isJson ? JSON.stringify(data) : lines.map(sanitizeText).join('\n')}\n`);
 
-export async function runOutboxCommand(
-  { deadLetters: command, isJson }: Command,
-  endpoint: AdminClient,
-  shell: Shell,
+export async function printOutboxOverview(context: CommandContext): Promise<number> {
+  const snapshot = await context.endpoint.fetchSnapshot();
+  const [backlogs, deadLetters] = [listBacklogs(snapshot), listDeadLetterStores(snapshot)];
+  const lines = [
+    ...backlogs.map(({ store, kind, count, oldestSentMs }) => {
+      const age = formatDuration(Math.max(0, (snapshot.atMs ?? 0) - oldestSentMs));
+      return `Store ${store}: ${pluralize(count, 'message')} waiting for ${kind}, the oldest for ${age}`;
+    }),
+    ...deadLetters.map(({ store, count }) => `Store ${store}: ${pluralize(count, 'dead letter')}`),
+  ];
+  print(
+    context,
+    { backlogs, deadLetters },
+    lines.length > 0 ? lines : ['No waiting messages and no dead letters.'],
+  );
+  return deadLetters.length > 0 ? exitCode.problem : exitCode.ok;
+}
+
+export async function printDeadLetters(
+  filter: DeadLetterFilter,
+  paging: { readonly limit: number; readonly after: number | undefined },
+  context: CommandContext,
 ): Promise<number> {
-  const print: Print = (data, lines) =>
-    shell.print(`${isJson ? JSON.stringify(data) : lines.map(sanitizeText).join('\n')}\n`);
-  if (command === undefined) {
-    const snapshot = await endpoint.fetchSnapshot();
-    const [backlogs, deadLetters] = [listBacklogs(snapshot), listDeadLetterStores(snapshot)];
-    const lines = [
-      ...backlogs.map(({ store, kind, count, oldestSentMs }) => {
-        const age = formatDuration(Math.max(0, (snapshot.atMs ?? 0) - oldestSentMs));
-        return `Store ${store}: ${pluralize(count, 'message')} waiting for ${kind}, the oldest for ${age}`;
-      }),
-      ...deadLetters.map(({ store, count }) => `Store ${store}: ${pluralize(count, 'dead letter')}`),
-    ];
-    print({ backlogs, deadLetters }, lines.length > 0 ? lines : ['No waiting messages and no dead letters.']);
-    return deadLetters.length > 0 ? exitCode.problem : exitCode.ok;
-  }
-  if (command.action === 'retry-all') return retryAll(command, endpoint, shell, print);
-  if (command.action === 'dead-letters') {
-    const page = await listDeadLetters(createDeadLetterReader(endpoint, shell), command.filter, command);
-    print(page, page.messages.length > 0 ? page.messages.flatMap(formatDeadLetter) : ['No dead letters.']);
-    if (page.next !== undefined && !isJson) shell.printError(`For the next page, add --after=${page.next}\n`);
-    return exitCode.ok;
-  }
-  const { action, store, messageId } = command;
+  const { isJson, endpoint, shell } = context;
+  const page = await listDeadLetters(createDeadLetterReader(endpoint, shell), filter, paging);
+  print(
+    context,
+    page,
+    page.messages.length > 0 ? page.messages.flatMap(formatDeadLetter) : ['No dead letters.'],
+  );
+  if (page.next !== undefined && !isJson) shell.printError(`For the next page, add --after=${page.next}\n`);
+  return exitCode.ok;
+}
+
+export async function changeDeadLetter(
+  action: 'retry' | 'delete',
+  { store, messageId }: { readonly store: string; readonly messageId: string },
+  context: CommandContext,
+): Promise<number> {
   const name = action === 'retry' ? 'retryDeadLetter' : 'deleteDeadLetter';
-  const wasFound = await endpoint.askConsole(name, { store, messageId, confirm: messageId });
+  const wasFound = await context.endpoint.askConsole(name, { store, messageId, confirm: messageId });
   const done = action === 'retry' ? `Queued ${messageId} for its receiver again.` : `Deleted ${messageId}.`;
   const notFound = `The store of ${store} has no dead letter ${messageId}. It may have been retried or deleted already.`;
-  print({ messageId, wasFound }, [wasFound ? done : notFound]);
+  print(context, { messageId, wasFound }, [wasFound ? done : notFound]);
   return wasFound ? exitCode.ok : exitCode.problem;
 }
 
-async function retryAll(
-  { filter, isConfirmed, isDryRun }: RetryAllCommand,
-  endpoint: AdminClient,
-  shell: Shell,
-  print: Print,
+export async function retryAll(
+  { filter, isConfirmed, isDryRun }: BulkChoices & { readonly filter: DeadLetterFilter },
+  context: CommandContext,
 ): Promise<number> {
+  const { endpoint, shell } = context;
   // List all letters before retrying any. A message that fails again becomes a new dead letter at the end of the
   // list, where a scan would find it again.
   const { messages, next } = await listAllDeadLetters(createDeadLetterReader(endpoint, shell), filter);
@@ -80,7 +91,7 @@ async function retryAll(
   const matches =
     `${pluralize(messages.length, 'dead letter')}${andWaiting} ${describeDeadLetterFilter(filter)}`.trimEnd();
   if (isDryRun) {
-    print({ messages, waiting, isComplete }, [
+    print(context, { messages, waiting, isComplete }, [
       ...messages.flatMap(formatDeadLetter),
       ...waiting.map(formatWaitingMessage),
       `Dry run: would retry ${matches}`,
@@ -112,7 +123,7 @@ async function retryAll(
     result.is === 'failed' ? { id: result.id, why: result.why } : [],
   );
   const skipped = idsWithResult(results, 'skipped').map((id) => ({ id }));
-  print({ applied: idsWithResult(results, 'applied'), skipped, failed, isComplete }, [
+  print(context, { applied: idsWithResult(results, 'applied'), skipped, failed, isComplete }, [
     ...results
       .filter(({ is }) => is !== 'applied')
       .map((result) => `${result.id}: ${describeRetryResult(result)}`),

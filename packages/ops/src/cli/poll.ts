@@ -4,19 +4,18 @@
 import { systemRuntime } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 import { buildReport, type ClusterReport } from '../page/report.ts';
-import type { Command } from './arguments.ts';
-import { AdminClient } from './admin-client.ts';
-import { CliError, type Shell } from './shell.ts';
+import type { AdminClient } from './admin-client.ts';
+import { CliError } from './shell.ts';
 
 /**
  * Yields a report, or the error, for each poll until the signal aborts.
  * @throws {@link CliError} if the first poll fails, which usually means a wrong URL or token.
  */
 export async function* pollReports(
-  command: Command,
-  { signal }: Pick<Shell, 'signal'>,
+  endpoint: AdminClient,
+  intervalMs: number,
+  signal: AbortSignal,
 ): AsyncGenerator<ClusterReport | CliError> {
-  const endpoint = new AdminClient(command, signal);
   const runtime = systemRuntime();
   let last: ClusterReport | undefined;
   while (!signal.aborted) {
@@ -29,7 +28,7 @@ export async function* pollReports(
       if (last === undefined || !(error instanceof CliError)) throw error;
       yield error;
     }
-    const remainingMs = command.intervalMs - (runtime.monotonicMs() - startMs);
+    const remainingMs = intervalMs - (runtime.monotonicMs() - startMs);
     await pause(runtime, Math.max(0, remainingMs), signal);
   }
 }

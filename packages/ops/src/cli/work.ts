@@ -8,6 +8,7 @@ import {
   describeWork,
   describeWorkCounts,
   describeWorkResult,
+  type FailedWorkFilter,
   matchesWork,
   type WorkAction,
   workIdOf,
@@ -21,7 +22,7 @@ import type { AdminClient } from './admin-client.ts';
 import { createBulkOptions, requireConfirmation } from './bulk-command.ts';
 import { exitCode, type Shell } from './shell.ts';
 import { sanitizeText } from './text.ts';
-import type { WorkCommand } from './work-arguments.ts';
+import type { BulkChoices } from './options.ts';
 import { confirmRiskyRetry, retryAnywayAdvice } from './workflow-actions.ts';
 
 type Item = ConsoleQuestions['findWork']['answer']['items'][number];
@@ -30,6 +31,19 @@ interface WorkContext {
   readonly isJson: boolean;
   readonly endpoint: AdminClient;
   readonly shell: Shell;
+}
+
+export interface WorkCommand extends BulkChoices {
+  readonly action: 'list' | 'erase' | 'retry' | 'discard';
+  /** The filter that the nodes apply. */
+  readonly search: {
+    readonly subject: string | undefined;
+    readonly isFailed: boolean;
+    readonly type: string | undefined;
+    readonly exceptTypes: readonly string[] | undefined;
+  };
+  readonly filter: FailedWorkFilter;
+  readonly allowsStepsAfterFailure: boolean;
 }
 
 export const runWorkCommand = (command: WorkCommand, context: WorkContext): Promise<number> =>

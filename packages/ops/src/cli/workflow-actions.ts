@@ -14,7 +14,13 @@ import {
   type RetryAction,
   type RunAction,
 } from '../page/run-actions.ts';
-import { describeRunFilter, incompleteRunsNote, type ListedRun, listRuns } from '../page/run-list.ts';
+import {
+  describeRunFilter,
+  incompleteRunsNote,
+  type ListedRun,
+  listRuns,
+  type RunFilter,
+} from '../page/run-list.ts';
 import { pluralize } from '../page/format.ts';
 import { describeRunStatus } from '../page/workflows.ts';
 import type { CommandContext } from './admin-client.ts';
@@ -23,9 +29,21 @@ import { findRunsWithProgress } from './progress.ts';
 import { formatPanel, runsPanel, toRow } from './run-table.ts';
 import { exitCode, CliError, type Shell } from './shell.ts';
 import { sanitizeText } from './text.ts';
-import type { ActionCommand } from './workflow-arguments.ts';
+import type { BulkChoices } from './options.ts';
 
 export const retryAnywayAdvice = 'To retry anyway, add --allow-steps-after-failure.';
+
+interface ActionCommand extends BulkChoices {
+  readonly action: 'retry' | 'cancel';
+  /** The filter that selects the runs for `--all`. */
+  readonly filter: RunFilter;
+  /** The id of the run, or undefined with `--all`. */
+  readonly id: string | undefined;
+  readonly why: string | undefined;
+  readonly allowsStepsAfterFailure: boolean;
+  /** The step whose reuse the operator confirms. It is never set with `--all`. */
+  readonly reuse: string | undefined;
+}
 
 export function runActionCommand(command: ActionCommand, base: CommandContext): Promise<number> {
   const context: ActionContext = { ...base, call: (question) => base.endpoint.askConsole('call', question) };

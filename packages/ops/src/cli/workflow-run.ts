@@ -19,14 +19,13 @@ import type { CommandContext } from './admin-client.ts';
 import { withReadProgress } from './progress.ts';
 import { CliError, exitCode } from './shell.ts';
 import { formatPanelLines, type OutputFormat, plainOutputFormat, sanitizeText } from './text.ts';
-import type { ShowCommand } from './workflow-arguments.ts';
 
 /** The length to which a step's result is cut in the table, where every row is as wide as the widest. */
 const detailsMaxChars = 200;
 const listedDescendantsMax = 10;
 
 export async function printRun(
-  { kind, id }: ShowCommand,
+  { kind, id }: ConsoleEntity,
   { isJson, endpoint, shell }: CommandContext,
 ): Promise<number> {
   const { saved, run } = await endpoint.askConsole('entity', { kind, id, isWhole: true });

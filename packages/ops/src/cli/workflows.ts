@@ -1,30 +1,23 @@
 // The `workflows` command: counts the runs in each state, and lists runs.
 
-import { allStates, describeRunFilter, listRuns } from '../page/run-list.ts';
+import { allStates, describeRunFilter, listRuns, type RunFilter } from '../page/run-list.ts';
 import { pluralize } from '../page/format.ts';
 import { workflowPanel } from '../page/workflows.ts';
-import type { Command } from './arguments.ts';
 import type { CommandContext } from './admin-client.ts';
-import { startRun } from './calls.ts';
 import { findRunsWithProgress } from './progress.ts';
 import { formatPanel, type RunRow, runsPanel, toRow } from './run-table.ts';
 import { exitCode, CliError } from './shell.ts';
 import { sanitizeText } from './text.ts';
-import { runActionCommand } from './workflow-actions.ts';
-import type { ListCommand } from './workflow-arguments.ts';
-import { printRun } from './workflow-run.ts';
 
 const overviewRunsMax = 50;
 
-export function runWorkflowsCommand({ run }: Command, context: CommandContext): Promise<number> {
-  if (run === undefined) return printOverview(context);
-  if (run.action === 'list') return printRunList(run, context);
-  if (run.action === 'show') return printRun(run, context);
-  if (run.action === 'start') return startRun(run, context);
-  return runActionCommand(run, context);
+interface ListCommand {
+  readonly filter: RunFilter;
+  readonly limit: number;
+  readonly after: string | undefined;
 }
 
-async function printOverview({ isJson, endpoint, shell }: CommandContext): Promise<number> {
+export async function printOverview({ isJson, endpoint, shell }: CommandContext): Promise<number> {
   const snapshot = await endpoint.fetchSnapshot();
   const { workflows: all = [] } = snapshot;
   const possiblyStuck = all.filter(({ runs }) => runs['stuck'] !== 0);
@@ -61,7 +54,7 @@ async function printOverview({ isJson, endpoint, shell }: CommandContext): Promi
   );
 }
 
-async function printRunList(
+export async function printRunList(
   command: ListCommand,
   { isJson, endpoint, shell }: CommandContext,
 ): Promise<number> {

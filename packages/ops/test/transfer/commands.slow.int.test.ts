@@ -19,8 +19,8 @@ const messageLine =
 const fileOf = (...records: string[]): string =>
   [header, ...records, `{"record":"end","records":${records.length}}`, ''].join('\n');
 
-function save(content: string | Uint8Array): string {
-  const file = join(createFolder(), 'shop.jsonl');
+function save(content: string | Uint8Array, name = 'shop.jsonl'): string {
+  const file = join(createFolder(), name);
   writeFileSync(file, content);
   return file;
 }
@@ -70,7 +70,7 @@ test('a node in maintenance mode reports waiting messages without delivering the
 });
 
 test('a file is imported however it was saved', async () => {
-  const text = fileOf(cart('ä'), cart('b'));
+  const text = fileOf(cart('ä'), cart('b', 'two\u2028lines'));
   const { ops } = await startTarget();
   expect((await ops(['import', save(text)])).out).toBe('Imported 2 records.\n');
   const saved = [
@@ -79,14 +79,10 @@ test('a file is imported however it was saved', async () => {
     text.replaceAll('\n', '\r'),
     text.replaceAll('\n', ' \n\n\t\n'),
     text.trimEnd(),
-    Buffer.from(`\uFEFF${text}`, 'utf16le'),
-    Buffer.from(`\uFEFF${text}`, 'utf16le').swap16(),
-    gzipSync(text),
-    gzipSync(Buffer.from(`\uFEFF${text}`, 'utf16le')),
-    Buffer.concat([gzipSync(text.slice(0, 50)), gzipSync(text.slice(50))]),
   ];
-  for (const content of saved)
-    expect((await ops(['import', save(content)])).out).toBe(
+  const compressed = [gzipSync(text), Buffer.concat([gzipSync(text.slice(0, 50)), gzipSync(text.slice(50))])];
+  for (const file of [...saved.map((one) => save(one)), ...compressed.map((one) => save(one, 'shop.GZ'))])
+    expect((await ops(['import', file])).out).toBe(
       'Imported 0 records.\nSkipped 2 records that an earlier run had imported.\n',
     );
 });
@@ -95,10 +91,12 @@ test('a bad line is reported with its number and cause, and nothing is imported'
   const { ops, cluster } = await startTarget();
   const good = cart('good');
   const item = '{"record":"item","type":"cart","id":"good","collection":"notes","key":"1","value":1}';
-  const cases: readonly (readonly [string | Uint8Array, string])[] = [
+  const cases: readonly (readonly [string | Uint8Array, string, string?])[] = [
     ['', 'The file is empty'],
-    [gzipSync(''), 'The file is empty'],
-    [gzipSync(fileOf(good)).subarray(0, -4), 'The gzip file is cut off or damaged'],
+    [gzipSync(''), 'The file is empty', 'a.gz'],
+    [gzipSync(fileOf(good)).subarray(0, -4), "The file's name ends with .gz, but it is cut off", 'a.gz'],
+    [gzipSync(fileOf(good)), 'Line 1: the text is not valid UTF-8. Save it as UTF-8, or name a gzip file'],
+    [Buffer.from(`\uFEFF${fileOf(good)}`, 'utf16le'), 'Line 1: the text is not valid UTF-8'],
     ...['9007199254740993', '9007199254740993.0', '1'.repeat(400), '1e400'].map(
       (digits) =>
         [
@@ -137,8 +135,8 @@ test('a bad line is reported with its number and cause, and nothing is imported'
       'Line 3: for the state of cart/b, the store needs a valueMaxBytes of 11',
     ],
   ];
-  for (const [content, error] of cases)
-    expect(await ops(['import', save(content)])).toMatchObject({
+  for (const [content, error, name] of cases)
+    expect(await ops(['import', save(content, name)])).toMatchObject({
       code: 1,
       stderr: expect.stringContaining(`Nothing was imported.\n${error}`),
     });
@@ -166,7 +164,7 @@ test('an interrupted import keeps other imports out until it is abandoned', asyn
   expect((await ops(['import', other])).stderr).toMatch(
     /^Nothing was imported.\n.*Another import.*--abandon/,
   );
-  expect((await ops(['import', other, '--abandon'])).stderr).toContain('Usage: import --abandon');
+  expect((await ops(['import', other, '--abandon'])).stderr).toContain('either a file or --abandon');
   expect((await ops(['import', '--abandon'])).out).toContain('Abandoned the import of cart.');
   expect((await ops(['import', '--abandon'])).out).toBe('No import is unfinished.\n');
   expect((await ops(['import', other])).out).toContain('Kept 1 entity that the file lacks.');

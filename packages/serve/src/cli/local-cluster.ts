@@ -12,7 +12,6 @@ import { exitWithError } from '../exit.ts';
 import { HttpServer } from '../http-server.ts';
 import { usesCertificates } from '../node-network.ts';
 import { isSet, readAdminPort, readDataDir, readHttpPort, readNodePort } from '../settings.ts';
-import { readOperand } from './operand.ts';
 
 const names = ['one', 'two', 'three'];
 const pollIntervalMs = 500;
@@ -25,8 +24,7 @@ const killAfterMs = 30_000;
 const detached = process.platform !== 'win32';
 
 /** @param nodeProgram - The built `cluster-node.ts`. */
-export async function runLocalCluster(args: string[], nodeProgram: URL): Promise<void> {
-  const [file] = readOperand(args, 'cluster FILE');
+export async function runLocalCluster(file: string, nodeProgram: URL): Promise<void> {
   if (!existsSync(file)) exitWithError(`The file ${file} doesn't exist.`, 2);
   if (usesCertificates())
     exitWithError(

@@ -2,14 +2,21 @@
 // for themselves, so `npm run ops import FILE --dry-run` would really import the file. npx and the other package
 // managers pass all options on.
 
-/**
- * The options of all commands. npm reports one that it has taken in the variable `npm_config_NAME`, and it expands
- * `--token` and `--replace` to options of its own. `--yes` is missing because npx sets it, and its loss only adds a prompt.
- */
-const reportedOptions: readonly string[] =
-  `abandon accept-loss after all allow-inconsistent allow-steps-after-failure
-  deadline-ms drain-ms dry-run error except-types id interval-ms json kind label limit message messages reason receiver-type replace
-  replace-registry-host reuse since state step token token-description type url user verify`.split(/\s+/);
+interface CommandTree {
+  readonly options: readonly { name(): string }[];
+  readonly commands: readonly CommandTree[];
+}
+
+/** npm sets these by itself or from its own configuration, so their variables prove nothing. */
+const optionsOfNpm = new Set(['yes', 'key', 'before']);
+/** npm expands `--token` and `--replace` to these options of its own. */
+const expandedOptions = ['replace-registry-host', 'token-description'];
+
+const listOptions = ({ options, commands }: CommandTree): string[] => [
+  ...options.map((option) => option.name()).filter((name) => !optionsOfNpm.has(name)),
+  ...commands.flatMap(listOptions),
+];
+
 const devOptions = ['port', 'inspect', 'inspect-brk', 'inspect-wait', 'env-file', 'import', 'watch-path'];
 
 const advice = 'Run the command with "npx @actor/serve", or without npm as "node_modules/.bin/actor".';
@@ -25,11 +32,16 @@ export const isUnderNpm = (env: NodeJS.ProcessEnv): boolean =>
   env['npm_execpath']?.endsWith('npm-cli.js') === true;
 
 /** Returns the message with which to refuse the command, or undefined if it can run. */
-export function findLostOption(args: readonly string[], env: NodeJS.ProcessEnv): string | undefined {
+export function findLostOption(
+  args: readonly string[],
+  env: NodeJS.ProcessEnv,
+  program: CommandTree,
+): string | undefined {
   if (!isUnderNpm(env)) return undefined;
   const [command] = args;
   const isForScripts = command === 'dev' || command === 'cluster';
-  const lost = (isForScripts ? devOptions : reportedOptions).find(
+  // npm reports an option that it has taken in the variable `npm_config_NAME`.
+  const lost = (isForScripts ? devOptions : [...listOptions(program), ...expandedOptions]).find(
     (name) => env[`npm_config_${name.replaceAll('-', '_')}`],
   );
   if (lost !== undefined) return `npm did not pass on --${lost}. ${advice}`;

@@ -4,11 +4,9 @@ import { describeRecovery } from '@actor/cluster';
 import { messageOf } from '@actor/core/plugin';
 import { exitWithError } from '../exit.ts';
 import { readDataDir } from '../settings.ts';
-import { readOperand } from './operand.ts';
 
 /** Restores a backup into an empty DATA_DIR. With `--verify`, it only checks the backup. */
-export async function restore(args: string[]): Promise<void> {
-  const [file, isOnlyVerified] = readOperand(args, 'restore FILE', 'verify');
+export async function restore(file: string, isOnlyVerified: boolean): Promise<void> {
   const { fileStorage, restoreBackup } = await importRaft();
   const dir = isOnlyVerified ? undefined : `${readDataDir()}/raft`;
   const storage = dir === undefined ? undefined : fileStorage({ dir });
@@ -18,8 +16,7 @@ export async function restore(args: string[]): Promise<void> {
 }
 
 /** Describes the data. With `--accept-loss`, it makes this node the only member of the cluster. */
-export async function recover(args: string[]): Promise<void> {
-  const [clusterName, acceptLoss] = readOperand(args, 'recover CLUSTER_NAME', 'accept-loss');
+export async function recover(clusterName: string, acceptLoss: boolean): Promise<void> {
   const raft = await importRaft();
   const storage = raft.fileStorage({ dir: `${readDataDir()}/raft` });
   console.log(describeRecovery(await raft.recover({ storage, clusterName, acceptLoss }).catch(fail)));

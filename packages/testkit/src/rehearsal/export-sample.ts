@@ -1,10 +1,9 @@
 // Reads an export into memory, because a simulation can't wait for a file. A large export is sampled. Each group of
 // entities gets an equal share of the limit, so a rare type or version is read in full. The others go to the reserve.
 
-import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import type { ImportRequest } from '@actor/cluster';
-import { ExportFileError, type ExportHeader, type FileRecord, readRecords } from '@actor/core/internal';
+import { ExportFileError, type ExportHeader, type FileRecord, openExportFile, readRecords } from '@actor/core/internal';
 import type { EntityReserve, ExportedEntity } from './entity-reserve.ts';
 import type { Findings } from './findings.ts';
 
@@ -55,7 +54,7 @@ export async function readSample(
   const groups = new Map<string, { bytes: number; share: number; credit: number }>();
   let header!: ExportHeader;
   const onWarning = (warning: string): void => findings.skip(`data that the export lacks. ${warning}`);
-  const all = readRecords(createReadStream(file), (found) => (header = found), onWarning);
+  const all = readRecords(openExportFile(file), (found) => (header = found), onWarning);
   for await (const { group, bytes } of readEntities(all))
     if (group !== undefined)
       groups.set(group, { bytes: bytes + (groups.get(group)?.bytes ?? 0), share: 1, credit: 0 });
@@ -74,7 +73,7 @@ export async function readSample(
   }
   const isSampled = [...groups.values()].some(({ share }) => share < 1);
   const sample = { header, createdMs, entities: [] as ExportedEntity[], records: [] as FileRecord[] };
-  const again = readEntities(readRecords(createReadStream(file)));
+  const again = readEntities(readRecords(openExportFile(file)));
   for await (const { last, records, bytes, entity, group = '' } of again) {
     const quota = groups.get(group);
     let isKept = !isSampled || !['reply', 'remembered', 'deleted-keys'].includes(last.record);

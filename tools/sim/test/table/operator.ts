@@ -2,15 +2,11 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import type { ClusterManager } from '@actor/cluster';
-import { AdminClient } from '../../../../packages/ops/src/cli/admin-client.ts';
-import { readArguments } from '../../../../packages/ops/src/cli/arguments.ts';
-import { callEntity } from '../../../../packages/ops/src/cli/calls.ts';
-import { runOutboxCommand } from '../../../../packages/ops/src/cli/outbox.ts';
+import { AdminClient, type EndpointAddress } from '../../../../packages/ops/src/cli/admin-client.ts';
+import { run } from '../../../../packages/ops/src/cli/run.ts';
 import type { Shell } from '../../../../packages/ops/src/cli/shell.ts';
 import { exportRecords } from '../../../../packages/ops/src/cli/transfer/export-run.ts';
 import { importRecords } from '../../../../packages/ops/src/cli/transfer/import-run.ts';
-import { runWorkCommand } from '../../../../packages/ops/src/cli/work.ts';
-import { runWorkflowsCommand } from '../../../../packages/ops/src/cli/workflows.ts';
 import { findProblems } from '../../../../packages/ops/src/page/report.ts';
 import type { Snapshot } from '../../../../packages/ops/src/page/snapshot.ts';
 import { WorkflowCounts } from '../../../../packages/ops/src/workflow-counts.ts';
@@ -41,26 +37,23 @@ export class Operator {
 
   /** Runs `workflows …`, `outbox …` or `entities call …`, and returns its output. Spaces separate the arguments. */
   async run(line: string): Promise<string> {
-    const command = readArguments(line.split(' '), {});
-    assert(command !== undefined, `"${line}" is not a command`);
     const node = this.#findNode();
-    let output = '';
+    let [output, errors] = ['', ''];
     const shell: Shell = {
       env: {},
       screen: undefined,
       signal: new AbortController().signal,
       print: (text) => void (output += text),
-      printError() {},
+      printError: (text) => void (errors += text),
     };
-    const endpoint = new AdminClient(command, shell.signal);
-    endpoint.fetchSnapshot = this.#openSnapshots();
-    endpoint.askConsole = (name, { confirm: _, ...question }) =>
-      node.askConsole(name, { ...question, operator: 'operator' });
-    const context = { isJson: command.isJson, endpoint, shell };
-    if (command.name === 'workflows') await runWorkflowsCommand(command, context);
-    else if (command.work !== undefined) await runWorkCommand(command.work, context);
-    else if (command.name === 'outbox') await runOutboxCommand(command, endpoint, shell);
-    else await callEntity(command.call ?? assert.fail(`The table can't run "${line}".`), context);
+    const connect = (address: EndpointAddress): AdminClient => {
+      const endpoint = new AdminClient(address, shell.signal);
+      endpoint.fetchSnapshot = this.#openSnapshots();
+      endpoint.askConsole = (name, { confirm: _, ...question }) =>
+        node.askConsole(name, { ...question, operator: 'operator' });
+      return endpoint;
+    };
+    assert((await run(line.split(' '), shell, { connect })) <= 1, errors);
     return output;
   }
 

@@ -1,21 +1,26 @@
 // The `export` command. It connects the run to a file, the admin endpoint and the terminal.
 
 import { existsSync, promises as files } from 'node:fs';
-import type { AdminClient } from '../admin-client.ts';
-import { CliError, exitCode, type Shell } from '../shell.ts';
+import type { ExportSelection } from '@actor/core/internal';
+import type { CommandContext } from '../admin-client.ts';
+import { CliError, exitCode } from '../shell.ts';
 import { sanitizeText } from '../text.ts';
 import { exportRecords, type ExportSummary } from './export-run.ts';
 import { createProgressReporter } from '../progress.ts';
-import { type Command, formatRecords, newId, toCliError } from './transfer-shell.ts';
+import { formatRecords, newId, toCliError } from './transfer-shell.ts';
 
-export async function runExport(command: Command, endpoint: AdminClient, shell: Shell): Promise<number> {
-  const { file, type, id, isJson } = command;
+export async function runExport(
+  command: ExportSelection & { readonly file: string },
+  context: CommandContext,
+): Promise<number> {
+  const { file, type, id } = command;
+  const { isJson, shell } = context;
   if (existsSync(file)) throw alreadyExists(file);
   // The file gets its name only when it is whole. Another export to the same name may be running.
   const partial = `${file}.${newId()}.partial`;
   let summary: ExportSummary;
   try {
-    summary = await writeExport(partial, command, endpoint, shell);
+    summary = await writeExport(partial, command, context);
     if (id !== undefined && summary.records === 0)
       throw new CliError(`Nothing is stored for ${type}/${id}.`, exitCode.problem);
     await publish(partial, file);
@@ -55,9 +60,8 @@ async function publish(partial: string, file: string): Promise<void> {
 
 async function writeExport(
   path: string,
-  { type, id }: Command,
-  endpoint: AdminClient,
-  shell: Shell,
+  { type, id }: ExportSelection,
+  { endpoint, shell }: CommandContext,
 ): Promise<ExportSummary> {
   const handle = await files.open(path, 'wx', 0o600);
   const report = createProgressReporter(shell);

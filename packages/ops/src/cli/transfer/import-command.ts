@@ -1,17 +1,20 @@
 // The `import` command. It connects the run to a file, the admin endpoint and the terminal.
 
-import { createReadStream, promises as files } from 'node:fs';
-import type { AdminClient } from '../admin-client.ts';
-import { CliError, exitCode, type Shell } from '../shell.ts';
+import { promises as files } from 'node:fs';
+import { openExportFile } from '@actor/core/internal';
+import type { CommandContext } from '../admin-client.ts';
+import { CliError, exitCode } from '../shell.ts';
 import { sanitizeText } from '../text.ts';
-import { abandonImport, importRecords } from './import-run.ts';
+import { abandonImport, type ImportChoices, importRecords } from './import-run.ts';
 import { formatSummary } from './import-summary.ts';
 import { createProgressReporter } from '../progress.ts';
-import { type Command, formatRecords, newId, toCliError } from './transfer-shell.ts';
+import { formatRecords, newId, toCliError } from './transfer-shell.ts';
 
-export async function runImport(command: Command, endpoint: AdminClient, shell: Shell): Promise<number> {
-  if (command.abandons) return runAbandon(command, endpoint, shell);
-  const { file, isDryRun, isJson } = command;
+export async function runImport(
+  command: ImportChoices & { readonly file: string },
+  { isJson, endpoint, shell }: CommandContext,
+): Promise<number> {
+  const { file, isDryRun } = command;
   const report = createProgressReporter(shell);
   let mayHaveWritten = false;
   try {
@@ -23,7 +26,7 @@ export async function runImport(command: Command, endpoint: AdminClient, shell: 
     const summary = await importRecords({
       ...command,
       attemptId: newId(),
-      open: () => createReadStream(file, { signal: shell.signal }),
+      open: () => openExportFile(file, shell.signal),
       sendBatch: (request) => {
         mayHaveWritten ||= !request.isCheck;
         return endpoint.importBatch(request);
@@ -47,7 +50,10 @@ export async function runImport(command: Command, endpoint: AdminClient, shell: 
   }
 }
 
-async function runAbandon({ type, isJson }: Command, endpoint: AdminClient, shell: Shell): Promise<number> {
+export async function runAbandon(
+  type: string | undefined,
+  { isJson, endpoint, shell }: CommandContext,
+): Promise<number> {
   const abandoned = await abandonImport({
     type,
     attemptId: newId(),

@@ -5,9 +5,6 @@ import { ExportFileError } from '@actor/core/internal';
 import { isError } from '@actor/core/plugin';
 import { pluralize } from '../../page/format.ts';
 import { CliError, exitCode } from '../shell.ts';
-import type { TransferCommand } from './transfer-arguments.ts';
-
-export type Command = TransferCommand & { readonly isJson: boolean };
 
 export const newId = (): string => randomBytes(9).toString('base64url');
 export const formatRecords = (count: number): string => pluralize(count, 'record');
