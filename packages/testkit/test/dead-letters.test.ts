@@ -14,7 +14,8 @@ const Wallet = protocol('wallet', {
 const wallet = durable(Wallet, {
   state: () => ({ cents: 0 }),
   on: {
-    send: (ctx, { to, cents }) => void ctx.outbox(Wallet, to).tell.credit(cents),
+    // @ts-expect-error -- A JavaScript caller can omit onFailure.
+    send: (ctx, { to, cents }) => ctx.outbox(Wallet, to).tell.credit(cents),
     credit(ctx, cents) {
       if (cents > 100) throw refuse(Wallet, 'tooMuch', { limit: 100 });
       ctx.state.cents += cents;

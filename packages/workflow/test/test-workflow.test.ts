@@ -1,5 +1,6 @@
 // Tests that a green `testWorkflow` has checked something.
 
+// oxlint-disable-next-line no-restricted-imports -- A real timer stands in for real I/O.
 import { setTimeout } from 'node:timers/promises';
 import { defineApp } from '@actor/cluster';
 import { actor, ask, durable, protocol, tell } from '@actor/core';

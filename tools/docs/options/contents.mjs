@@ -5,6 +5,7 @@
 export const contents = {
   sections: {
     'ai/chat.ts chatOptions': '`chat()`',
+    'ai/attachments.ts attachmentOptions': '`turn.model()`',
     'ai/mcp/mcp-handler.ts mcpOptions': '`mcpHandler()`',
 
     'client/options.ts ClientOptions': '`connect()`',

@@ -88,7 +88,7 @@ export function testChats({ node }: ArchiveCopy, release: string): void {
 }
 
 /** `moved` has recorded 100 for `a` and moved to `b`. `returned` has recorded 1 for `c`, 10 for `d`, and 100 for `c` again. */
-export function testMeters({ node, observed }: ArchiveCopy, release: string): void {
+export function testMeters({ node, observed }: ArchiveCopy): void {
   const update = (id: string, fields: object) => node().meters.meters.get(id).ask.update(fields, longTimeout);
   const recount = (id: string) => node().meters.members.get(id).ask.recount(undefined, longTimeout);
   async function expectTotals(expected: Record<string, { count: number; wh?: number }>): Promise<void> {

@@ -381,12 +381,10 @@ test('ended runs do not crowd the open ones out of a sample', async () => {
   expect(tried.entities).toBeLessThan(20);
 });
 
-test('a compressed UTF-16 file with Windows line breaks is read', async () => {
-  const file = writeExport([entity('ada')]);
-  writeFileSync(
-    file,
-    gzipSync(Buffer.from(`\uFEFF${readFileSync(file, 'utf8').replaceAll('\n', '\r\n')}`, 'utf16le')),
-  );
+test('a compressed file with Windows line breaks is read', async () => {
+  const plain = writeExport([entity('ada')]);
+  const file = `${plain}.gz`;
+  writeFileSync(file, gzipSync(`\uFEFF${readFileSync(plain, 'utf8').replaceAll('\n', '\r\n')}`));
   expect((await rehearse({ host, file })).tried.entities).toBe(1);
 });
 

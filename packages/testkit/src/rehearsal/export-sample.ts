@@ -3,7 +3,13 @@
 
 import { stat } from 'node:fs/promises';
 import type { ImportRequest } from '@actor/cluster';
-import { ExportFileError, type ExportHeader, type FileRecord, openExportFile, readRecords } from '@actor/core/internal';
+import {
+  ExportFileError,
+  type ExportHeader,
+  type FileRecord,
+  openExportFile,
+  readRecords,
+} from '@actor/core/internal';
 import type { EntityReserve, ExportedEntity } from './entity-reserve.ts';
 import type { Findings } from './findings.ts';
 

@@ -4,7 +4,7 @@
 import { kindOfValue } from '@actor/core/internal';
 
 /** Holds the value at a path, unless the data doesn't have that path. */
-export type Slot = readonly [unknown?];
+type Slot = readonly [unknown?];
 
 /** The values at one path before a change, after it, and in the initial state. */
 export interface ValuePair {
