@@ -90,7 +90,7 @@ export async function waitForRoom(
   {
     runtime,
     retryAbortControllers,
-  }: { readonly runtime: Runtime; readonly retryAbortControllers?: Set<AbortController> },
+  }: { readonly runtime: Runtime; readonly retryAbortControllers?: Set<AbortController> | undefined },
   actor: string,
   attempts: number,
   remainingMs: number,

@@ -13,7 +13,7 @@ export interface DueWork {
   /** The time on the process's wall clock. Work that is overdue counts as being in progress. */
   readonly dueMs: number;
   /** True if the work changes nothing that a poll could find. */
-  readonly isPassive?: boolean;
+  readonly isPassive?: boolean | undefined;
 }
 
 /** A part of a node that finds its work by polling. */
