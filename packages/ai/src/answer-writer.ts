@@ -133,6 +133,7 @@ export class AnswerWriter {
   /** Writes the chunks if they include a tool call. Any other chunk can wait, and would replace a model's draft. */
   async flushCalls(step: RunStepContext): Promise<void> {
     await this.#drainStreams();
+    this.endReplayable();
     if (this.hasUnwrittenCall) await this.flush(step);
   }
 
@@ -143,16 +144,20 @@ export class AnswerWriter {
     afterStart?: () => Promise<void>,
   ): Promise<unknown> {
     const attempt = { step: step.key, id: this.#runtime.random() };
+    const fail = () => this.#unwrittenEvents.push({ ...attempt, hasFailed: true });
+    const abortCode = (): unknown => Reflect.get(Object(step.signal.reason), 'code');
     this.#unwrittenEvents.push(attempt);
+    // A timeout ends the attempt, even if the body ignores its signal.
+    step.signal.addEventListener('abort', () => abortCode() === 'WORKFLOW_STEP_TIMEOUT' && fail());
     await afterStart?.();
     this.#runningAttempts.add(attempt.id);
     try {
       return await body();
     } catch (error) {
       // A refusal is a normal answer, and a stopped answer keeps what it has shown.
-      const isStopped = Reflect.get(Object(step.signal.reason), 'code') === 'WORKFLOW_CANCELLED';
+      const isStopped = abortCode() === 'WORKFLOW_CANCELLED';
       if (!isStopped && !(error instanceof FinalError) && !isActorError(error, 'ACTOR_REFUSED')) {
-        this.#unwrittenEvents.push({ ...attempt, hasFailed: true });
+        fail();
         // A replay doesn't repeat the step's last attempt, and so would lack this event.
         const written = this.#authors.slice(0, this.#writtenCount);
         if (written.some((ids) => ids.includes(attempt.id))) await this.flush(step).catch(() => {});

@@ -4,7 +4,14 @@ import { ask, durable, live, protocol } from '@actor/core';
 import { mutex } from '@actor/patterns';
 import { testCluster } from '@actor/testkit';
 import { workflow, workflows } from '@actor/workflow';
-import { convertToModelMessages, stepCountIs, streamText, tool } from 'ai';
+import {
+  convertToModelMessages,
+  createUIMessageStream,
+  stepCountIs,
+  streamText,
+  tool,
+  toUIMessageStream,
+} from 'ai';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { isNightly } from '../../testkit/test/seeds.ts';
@@ -23,16 +30,20 @@ const effects: Record<string, Act> = {
   child: (run) => run.child('refund', Refund, undefined),
 };
 
-function setUp(act: Act, waitMs: number) {
+function setUp(act: Act, waitMs: number, isMerged = false) {
   const counts = { refunds: 0 };
   const refund = (): void => void (counts.refunds += 1);
   const Support = chat('support', async ({ run, model, messages }) => {
     const execute = async () => (await act(run, refund), await run.sleep('confirmation', waitMs), 'refunded');
-    return streamText({
+    const result = streamText({
       model: model(new Script().model()),
       tools: { refund: tool({ inputSchema: z.object({}), execute }) },
       messages: await convertToModelMessages(messages),
       stopWhen: stepCountIs(2),
+    });
+    if (!isMerged) return result;
+    return createUIMessageStream({
+      execute: ({ writer }) => writer.merge(toUIMessageStream({ stream: result.stream })),
     });
   });
   const host = defineApp((cluster) => {
@@ -56,10 +67,10 @@ async function answerOf(chats: Chats, id = 'a'): Promise<string[] | undefined> {
   return undefined;
 }
 
-test.each(Object.entries(effects))(
-  'a stopped answer has the call of a tool that has acted through a %s',
-  (_, act) => {
-    const { counts, options } = setUp(act, 60_000);
+test.each(Object.keys(effects).flatMap((name) => [false, true].map((isMerged) => ({ name, isMerged }))))(
+  'a stopped answer has the call of a tool that has acted through a $name (merged stream: $isMerged)',
+  ({ name, isMerged }) => {
+    const { counts, options } = setUp(effects[name]!, 60_000, isMerged);
     return testCluster(options, async ({ app, sleep }) => {
       const revision = await send(app);
       await sleep(30_000);

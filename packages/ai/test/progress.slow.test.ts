@@ -147,6 +147,38 @@ test.each([
   expect(await partsAfter(errors, question)).toEqual(expected);
 });
 
+test.each([
+  ["the application's step", undefined, [2]],
+  ['a tool that ignores its timeout', 'search', []],
+])('a failed attempt of %s leaves no part', (_, toolName, expected) =>
+  inWorld({ ...alone, expectedErrors: [/a step failed/] }, async ({ code, cluster, open, stored }) => {
+    code.answer = (turn, model) =>
+      createUIMessageStream({
+        async execute({ writer }) {
+          async function search({ attempt }: { attempt: number }): Promise<void> {
+            writer.write({ type: 'data-hit', data: attempt });
+            await cluster.sleep(toolName ? 60_000 : 500);
+            if (attempt === 1) throw down;
+          }
+          if (toolName === undefined) await turn.run.step('search', search);
+          const tools = {
+            search: tool({ inputSchema: z.object({}), execute: (_, call) => search(stepOf(call)) }),
+          };
+          const { stream } = streamText({
+            model: turn.model(model),
+            tools: turn.tools(tools, { timeoutMs: 1_000 }),
+            messages: await convertToModelMessages(turn.messages),
+          });
+          writer.merge(toUIMessageStream({ stream }));
+        },
+      });
+    const tab = open();
+    await tab.sendMessage({ text: `1 ${toolName ?? ''}`.trim() });
+    await cluster.sleep(500);
+    expect([(await stored()).messages[1], tab.lastMessage].map(dataOf)).toEqual([expected, expected]);
+  }),
+);
+
 test('the page shows the preliminary results of a tool, and Stop stores none of them', () =>
   inWorld(alone, async ({ code, cluster, open, until, stored }) => {
     const count = tool({

@@ -181,6 +181,27 @@ test("a stale page continues its own answer, but not after the application's cha
     expect((await stored()).messages.at(-1)).toEqual(staff);
   }));
 
+test("a stale page's output doesn't reach a newer call with the same id", () =>
+  inWorld(alone, async ({ open, ref, script, stored }) => {
+    const toolCallId = 'call';
+    script.edit = (parts) =>
+      parts.map((part) => (part.type === 'tool-call' ? { ...part, toolCallId } : part));
+    const tab = open();
+    await tab.sendMessage({ text: '1 locate' });
+    const { revision: seen } = await stored();
+    await tab.sendMessage({ text: '1 locate' });
+    const responses = [{ toolCallId, state: 'output-available', output: 'Oslo' } as const];
+    await ref().ask.send({ message: question('late', '1'), responses, seen });
+    expect(outline((await stored()).messages[3])).toEqual([text(2, 1), 'output-error']);
+  }));
+
+test('an import is refused if one of its messages could never be regenerated from', () =>
+  inWorld(alone, async ({ cluster }) => {
+    const large = { ...question('large', '1'), metadata: 'x'.repeat(500_000) };
+    const appending = cluster.app.get('ada/one').ask.append([large, question('next', '1')]);
+    await expect(appending).rejects.toThrow('full');
+  }));
+
 test("an append ends the open call of a page's tool, so that the chat can be answered", () =>
   inWorld(alone, async ({ open, cluster, until }) => {
     const tab = open();
