@@ -1,5 +1,5 @@
-import { defineApp } from '@actor/cluster';
-import { ask, protocol } from '@actor/core';
+import { type ClusterManager, defineApp } from '@actor/cluster';
+import { ActorError, ask, protocol, type StateStoreFactory } from '@actor/core';
 import { testCluster } from '@actor/testkit';
 import { FinalError, workflow, workflows } from '@actor/workflow';
 import { expect, test } from 'vitest';
@@ -157,4 +157,25 @@ test.each([
       expect(log).toEqual(['b HOLD_TIMEOUT']);
     },
   );
+});
+
+test("a free lock doesn't time out while its store rejects writes", async () => {
+  let isDown = true;
+  const job = workflow(Job, (run, { key }) => Lock.hold(run, 'slot', key, () => {}, { timeoutMs: 0 }));
+  const app = defineApp((cluster) => (Lock.host(cluster), workflows(cluster, job)));
+  const error = () => new ActorError('ACTOR_STORAGE_UNAVAILABLE', 'The store is down.', { outcome: 'none' });
+  const host = (cluster: ClusterManager, createStore: StateStoreFactory) =>
+    app(cluster, (context) => {
+      const store = createStore(context);
+      const save: typeof store.save = (key, ...rest) =>
+        isDown && key === 'lock/db' ? Promise.reject(error()) : store.save(key, ...rest);
+      return { ...store, save };
+    });
+  await testCluster({ host, standalone: true, expectedErrors: [/is down/] }, async ({ app: runs, sleep }) => {
+    await runs.get('a').start({ key: 'db' });
+    await sleep(90_000);
+    expect((await runs.get('a').status()).state).not.toMatch(/done|cancelled/);
+    isDown = false;
+    await runs.get('a').result({ timeoutMs: 600_000 });
+  });
 });
