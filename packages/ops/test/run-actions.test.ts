@@ -68,6 +68,7 @@ test.each([
   ['workflows retry order --all --since=', '--since needs a value'],
   ['workflows list order --since=1h --before=2h', '"since" must be earlier'],
   ['workflows list order --message=credit', "unknown option '--message"],
+  ['workflows cancel order --all --yes --token --dry-run', '--token needs a value'],
   ['workflows cancel order --all --yes --reason --dry-run', '--reason needs a value'],
   ['workflows retry order --all --since=noon', '"since" must be a time'],
   ['work list ada --kind=run', '--kind needs --failed'],

@@ -17,7 +17,7 @@ export interface Launcher {
   /** The error for a call without `--key`, if a package manager may have dropped that option. */
   readonly missingKeyError?: string | undefined;
   /** Adds the launcher's own commands, before the arguments are parsed. */
-  readonly extend?: (program: Command) => void;
+  readonly extend?: ((program: Command) => void) | undefined;
 }
 
 export const opsLauncher: Launcher = {

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 // The entry point of `npx @actor/ops`.
 
-import { runCli } from './index.ts';
 import { opsLauncher } from './launcher.ts';
+import { runCli } from './process-shell.ts';
 
 await runCli(opsLauncher);

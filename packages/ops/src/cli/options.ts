@@ -98,11 +98,14 @@ export function readBulkChoices(command: Command, id: string | undefined): BulkC
  * Rejects what an unset shell variable leaves: an empty value, or the next option in place of the value.
  * @throws {@link CliError} for a usage error.
  */
-export function rejectMissingValues(command: Command): void {
-  const flags = new Set<unknown>(command.options.map(({ long }) => long));
-  for (const option of command.options) {
-    const value: unknown = command.getOptionValue(option.attributeName());
-    if (typeof value === 'string' && (value.trim() === '' || flags.has(value.split('=')[0])))
+export function rejectMissingValues(program: Command, command: Command): void {
+  const options = [...program.options, ...command.options];
+  const flags = new Set<unknown>(options.map(({ long }) => long));
+  for (const option of options) {
+    const value: unknown = command.optsWithGlobals()[option.attributeName()];
+    // An empty token means none.
+    const isEmpty = typeof value === 'string' && value.trim() === '' && option.name() !== 'token';
+    if (isEmpty || (typeof value === 'string' && flags.has(value.split('=')[0])))
       throw usageError(`--${option.name()} needs a value.`);
   }
   const empty = command.registeredArguments[command.args.indexOf('')];
