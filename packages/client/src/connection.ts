@@ -2,7 +2,7 @@
 // At most one socket is active at a time.
 
 import { ActorError, type Timer } from '@actor/core';
-import { messageOf } from '@actor/core/plugin';
+import { backoffMs, messageOf } from '@actor/core/plugin';
 import { type Settings, resolveEndpoint } from './options.ts';
 import { type ClientSocket, updatePageListener } from './platform.ts';
 import { cutCode, subprotocol } from './wire/frames.ts';
@@ -26,10 +26,10 @@ interface SocketCloseEvent {
 /** How long the client waits for a frame that it expects from the gateway. */
 export const responseTimeoutMs = 5_000;
 /**
- * The maximum delay before a reconnect. The delay doubles with each attempt and is randomized (full jitter),
+ * The delay before a reconnect. It doubles with each attempt and is randomized (full jitter),
  * so that clients don't all reconnect together.
  */
-const reconnectDelayMaxMs = 5_000;
+const reconnectBackoff = { minMs: 250, maxMs: 5_000 };
 const timeoutMultiplierMax = 8;
 /**
  * The maximum number of reconnects after the gateway has rejected a token. The delays between them add up to
@@ -172,7 +172,7 @@ export class Connection {
    */
   redial(code: number = cutCode, remoteCode?: number): void {
     this.#dropSocket(code);
-    const waitMs = code === 1_000 ? 0 : Math.min(reconnectDelayMaxMs, 250 * 2 ** this.#consecutiveFailures++);
+    const waitMs = code === 1_000 ? 0 : backoffMs(reconnectBackoff, ++this.#consecutiveFailures);
     this.#setTimer(waitMs * this.#settings.runtime.random(), () => void this.#connect());
     this.#listener.lost(remoteCode);
   }

@@ -2,6 +2,7 @@
 
 import { ActorError, type AskOptions, isActorError } from '@actor/core';
 import { joinRetryQueue } from '@actor/core/internal';
+import { attemptMinMs, backoffMs, withJitter } from '@actor/core/plugin';
 import { invalidOption } from './options.ts';
 import type { CallCallbacks, CallHeader } from './send-queue.ts';
 import type { ClientStatus, Session } from './session.ts';
@@ -57,11 +58,8 @@ export function request(
  */
 export type RetryBackoff = (error: unknown) => Promise<void>;
 
-/** The maximum retry delay. The delay doubles with each attempt. */
-const backoffMaxMs = 2_000;
-const overloadBackoffMinMs = 5_000;
-/** A retry with less time could only time out, which would hide the real error. */
-const attemptMinMs = 10;
+const retryBackoff = { minMs: 50, maxMs: 2_000 };
+const overloadBackoff = { minMs: 5_000, maxMs: 20_000 };
 
 /**
  * Creates a retry function with exponential backoff, which gives up at `deadlineMs`.
@@ -86,10 +84,8 @@ export function createRetryBackoff(
     if (!isActorError(error) || !error.retryable) throw error;
     // Quick retries would multiply an overload, and a late one might end with an unknown outcome.
     const isShed = error.details['isOverloaded'] === true;
-    const fullMs = isShed
-      ? overloadBackoffMinMs * Math.min(4, 2 ** rejections++)
-      : Math.min(backoffMaxMs, 50 * 2 ** attempts++);
-    const waitMs = fullMs * (1 - runtime.random() / 2);
+    const fullMs = isShed ? backoffMs(overloadBackoff, ++rejections) : backoffMs(retryBackoff, ++attempts);
+    const waitMs = withJitter(fullMs, runtime.random());
     if (runtime.monotonicMs() + waitMs >= (isShed ? halfTimeMs : deadlineMs)) throw error;
     if (signal?.aborted) return;
     await new Promise<void>((resolve) => {

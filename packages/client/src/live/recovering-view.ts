@@ -2,12 +2,11 @@
 
 import type { ActorError, LiveView } from '@actor/core';
 import { createLiveView, type ViewSource } from '@actor/core/internal';
-import { messageOf } from '@actor/core/plugin';
+import { backoffMs, messageOf, withJitter } from '@actor/core/plugin';
 import type { Session } from '../session.ts';
 import { toText } from './equal-parts.ts';
 
-const retryMinMs = 250;
-const retryMaxMs = 5_000;
+const retryBackoff = { minMs: 250, maxMs: 5_000 };
 
 const describe = (error: unknown): string =>
   toText([messageOf(error), (error as ActorError | undefined)?.details]);
@@ -30,7 +29,7 @@ export function createRecoveringView<T>(
         throw describe(error) === describe(view.current.error) ? view.current.error : error;
       }),
     scheduleRetry(failures, retry) {
-      const waitMs = Math.min(retryMaxMs, retryMinMs * 2 ** failures) * (1 - runtime.random() / 2);
+      const waitMs = withJitter(backoffMs(retryBackoff, failures + 1), runtime.random());
       const timer = session.status === 'open' ? runtime.after(waitMs, retry) : undefined;
       const onStatus = (status: string): void => (status === 'open' ? retry() : timer?.cancel());
       session.statusListeners.add(onStatus);

@@ -8,6 +8,7 @@
 // instead of being passivated (the "second chance" algorithm), so a message costs no reordering.
 
 import type { CapacityUsage, Logger, Runtime, Timer, Unsubscribe } from '@actor/core';
+import { backoffMs } from '@actor/core/plugin';
 import { StartQueue } from './start-queue.ts';
 
 /** A loaded entity. Only `MemoryLimit` changes its two numbers. */
@@ -54,8 +55,7 @@ const entityWithoutStoreBytes = 1_500;
 const bytesPerStoredByte = 3;
 /** The number of entities that a step examines, besides one for each that was loaded since the last step. */
 const entitiesPerStep = 200;
-const retryMinMs = 10;
-const retryMaxMs = 1_000;
+const retryBackoff = { minMs: 10, maxMs: 1_000 };
 
 const stuckWarning =
   'The loaded entities exceed entitiesMaxBytes, and no more of them can be passivated, so only a few more are loaded each second. They are busy, have streams, watchers or timers, or their type stays loaded. Add nodes, or raise the limit together with that of the heap.';
@@ -89,7 +89,7 @@ export class MemoryLimit {
   #isPassivating = false;
   /** True if the limit is exceeded, although the node has passivated all that it can for a while. */
   #isStuck = false;
-  #retryMs = retryMinMs;
+  #retryCount = 0;
   #timer: Timer | undefined;
   #isStopped = false;
 
@@ -200,7 +200,7 @@ export class MemoryLimit {
     if (this.#isPassivating || !this.#isTooFull) return;
     this.#isPassivating = true;
     this.#addedSinceStep = 0;
-    this.#retryMs = retryMinMs;
+    this.#retryCount = 0;
     this.#options.runtime.macrotask(this.#sweep);
   }
 
@@ -244,12 +244,11 @@ export class MemoryLimit {
   /** Waits for entities to finish their work. The wait starts short, because most are busy only for one write, and stays short while sweeps make room for waiting entities. */
   #retryLater(): void {
     const { runtime, logger, entitiesMaxBytes } = this.#options;
-    if (!this.starts.isEmpty && this.#passivatedBytes >= this.#maxBytes * smallFraction)
-      this.#retryMs = retryMinMs;
-    const isStuck = this.#retryMs === retryMaxMs && this.#bytes > entitiesMaxBytes;
+    if (!this.starts.isEmpty && this.#passivatedBytes >= this.#maxBytes * smallFraction) this.#retryCount = 0;
+    const retryMs = backoffMs(retryBackoff, (this.#retryCount += 1));
+    const isStuck = retryMs === retryBackoff.maxMs && this.#bytes > entitiesMaxBytes;
     if (isStuck && !this.#isStuck) logger.warn({ bytes: this.#bytes, entitiesMaxBytes }, stuckWarning);
     this.#isStuck = isStuck;
-    this.#timer = runtime.after(this.#retryMs, this.#sweep);
-    this.#retryMs = Math.min(2 * this.#retryMs, retryMaxMs);
+    this.#timer = runtime.after(retryMs, this.#sweep);
   }
 }

@@ -2,7 +2,7 @@
 
 import { ActorError } from '@actor/core';
 import type { TriedView } from '@actor/core/internal';
-import { pause } from '@actor/core/plugin';
+import { backoffMs, pause } from '@actor/core/plugin';
 import type { TypeContext } from '../context/type-context.ts';
 import type { Shard } from '../shards/shard.ts';
 import type { Activation } from './activation.ts';
@@ -32,10 +32,10 @@ export async function runTrialStart(
   // The actor starts in a later turn of the dispatcher.
   await pause(runtime, 1);
   const deadlineMs = runtime.monotonicMs() + startTimeoutMs;
-  for (let waitMs = 1; activation?.actor?.isStarting === true; waitMs *= 2) {
+  for (let polls = 1; activation?.actor?.isStarting === true; polls += 1) {
     if (runtime.monotonicMs() > deadlineMs)
       throw new ActorError('ACTOR_ASK_TIMEOUT', `onStart has not ended after ${startTimeoutMs} ms.`);
-    await pause(runtime, waitMs);
+    await pause(runtime, backoffMs({ minMs: 1, maxMs: startTimeoutMs }, polls));
   }
   if (activation?.startFailure !== undefined) throw activation.startFailure.error;
   const views = activation?.actor?.tryViews() ?? [];

@@ -2,7 +2,7 @@
 
 import { type ActorError, type ActorErrorCode, storeFailureOf } from '@actor/core';
 import { receiverOutageOf } from '@actor/core/internal';
-import type { QueuedMessage } from '@actor/core/plugin';
+import { backoffMs, type QueuedMessage } from '@actor/core/plugin';
 
 /**
  * The number of failed attempts after which an outbox message is given up. With the backoff between them, the
@@ -12,7 +12,8 @@ export const attemptsMax = 10;
 const firstRetryDelayMs = 5_000;
 
 /** Returns the delay after this number of failed attempts. */
-export const retryDelayMs = (attempts: number): number => firstRetryDelayMs * 2 ** (attempts - 1);
+export const retryDelayMs = (attempts: number): number =>
+  backoffMs({ minMs: firstRetryDelayMs, maxMs: Infinity }, attempts);
 
 export const outageDelayMaxMs = 30_000;
 
