@@ -128,7 +128,7 @@ const factories: readonly Case[] = [
   ['pool', (o) => pool(worker, o), { size: 1, policy: 'random' }, 'policy'],
   ['group', (o) => system.group(P, o), { policy: 'random', address: 'g', actors: () => [] }, 'policy'],
   ['memoryStateStore', memoryStateStore, {}, 'valueMaxBytes'],
-  ['pluginHost', pluginHost, { nodeId: 'a', clusterName: 'c', transport: memory() }, 'answerMs'],
+  ['pluginHost', pluginHost, { nodeId: 'a', clusterName: 'c', transport: memory() }, 'incarnation'],
   ['probe', (o) => probe(system, P, o), {}, 'withinMs'],
   ['Simulation', (o) => new Simulation(o), {}, 'epochMs'],
   ['SimulatedFiles', (o) => new SimulatedFiles(o), { simulation: new Simulation(), node: 'a' }, 'syncMs'],

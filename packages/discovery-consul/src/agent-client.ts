@@ -7,6 +7,9 @@ import type { AgentRequest, AgentResponse, Connection } from './connection.ts';
 import { normalizeToken, type ConsulSettings } from './options.ts';
 import { decodeInstances, type ServiceInstance, type ServiceDefinition } from './service-entry.ts';
 
+/** How long after the TTL has expired the agent deletes a registration. This is Consul's minimum. */
+const deregisterAfterMs = 60_000;
+
 /** The abort signals of a call. The call rejects with the reason of the first signal that aborts. */
 export type Signals = readonly (AbortSignal | undefined)[];
 
@@ -55,7 +58,7 @@ export class AgentClient {
 
   /** Creates or replaces a service instance with a TTL check. */
   async register(service: ServiceDefinition, signals: Signals): Promise<void> {
-    const { ttlMs, deregisterAfterMs } = this.#settings;
+    const { ttlMs } = this.#settings;
     const body = JSON.stringify({
       ...service,
       Name: this.serviceName,

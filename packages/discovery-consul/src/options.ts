@@ -58,11 +58,6 @@ export interface ConsulOptions {
    */
   readonly ttlMs?: number | undefined;
   /**
-   * How long after the TTL has expired the agent deletes the registration. Consul's minimum is one minute.
-   * @defaultValue 60_000
-   */
-  readonly deregisterAfterMs?: number | undefined;
-  /**
    * The timeout of one request. A blocking query gets this in addition to its wait time.
    * @defaultValue 2_000
    */
@@ -189,11 +184,6 @@ export const consulOptions: OptionTable<ConsulOptions, OptionNameWithoutDefault>
     ttlMs: {
       rule: rules.whole(1_000, dayMs),
       default: 10_000,
-      change: { restart: 'the value is part of the registered health check' },
-    },
-    deregisterAfterMs: {
-      rule: rules.whole(60_000, dayMs),
-      default: 60_000,
       change: { restart: 'the value is part of the registered health check' },
     },
     requestTimeoutMs: { rule: rules.whole(1, tenMinutesMs), default: 2_000, change: 'node' },

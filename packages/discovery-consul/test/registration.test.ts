@@ -8,9 +8,9 @@ beforeEach(() => void (agent = new FakeAgent()));
 const { settle, advance } = simulatedTime(() => agent.simulation);
 
 test('the registered health check tells the agent when to unlist and when to delete a crashed node', async () => {
-  await agent.registered('a', { ttlMs: 6_000, deregisterAfterMs: 90_000 });
+  await agent.registered('a', { ttlMs: 6_000 });
   expect([...agent.services.values()]).toMatchObject([
-    { Check: { TTL: '6000ms', DeregisterCriticalServiceAfter: '90000ms' } },
+    { Check: { TTL: '6000ms', DeregisterCriticalServiceAfter: '60000ms' } },
   ]);
 });
 

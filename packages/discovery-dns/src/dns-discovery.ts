@@ -16,6 +16,9 @@ import { applySettingChanges, type DnsSettings } from './options.ts';
 import type { AddressRecord } from './resolver.ts';
 import { WarningLog } from './warning-log.ts';
 
+/** The upper limit on a record's TTL. Without it, a TTL of one day would hide new nodes for a day. */
+const ttlMaxMs = 60_000;
+
 /**
  * The number of SRV targets that are resolved concurrently. It is low because each target adds two listeners
  * to one abort signal, and Node warns about more than ten listeners.
@@ -126,7 +129,7 @@ export class DnsDiscovery implements Discovery {
 
   #nextPollDelayMs(answer: LookupResult | undefined, failures: number): number {
     const { runtime, timing } = this.#context;
-    const { ttlMaxMs, backoffMaxMs, intervalMs = timing.discoveryIntervalMs } = this.#settings;
+    const { backoffMaxMs, intervalMs = timing.discoveryIntervalMs } = this.#settings;
     const minDelayMs =
       answer === undefined
         ? backoffMs({ minMs: intervalMs, maxMs: backoffMaxMs }, failures)

@@ -26,12 +26,6 @@ export interface DnsSharedOptions {
    */
   readonly backoffMaxMs?: number | undefined;
   /**
-   * The upper limit on a record's TTL, in milliseconds. Without it, a TTL of one day would hide new nodes for
-   * a day. Node's resolver can't read the TTL of SRV records.
-   * @defaultValue 60_000
-   */
-  readonly ttlMaxMs?: number | undefined;
-  /**
    * The timeout of one query, across all attempts and name servers, in milliseconds. Keep it below the
    * cluster's `discoveryIntervalMs`.
    * @defaultValue 2_000
@@ -103,7 +97,6 @@ export interface DnsSettings {
   readonly resolver: DnsResolver;
   readonly intervalMs: number | undefined;
   readonly backoffMaxMs: number;
-  readonly ttlMaxMs: number;
   readonly timeoutMs: number;
   readonly recordsMax: number;
 }
@@ -141,7 +134,6 @@ export const dnsOptions: OptionTable<DnsOptions, 'port' | 'family' | 'intervalMs
       family: { rule: rules.oneOf(4, 6), change: lookupChange },
       intervalMs: { rule: rules.whole(1, durationMaxMs), change: 'node' },
       backoffMaxMs: { rule: rules.whole(1, durationMaxMs), default: 60_000, change: 'node' },
-      ttlMaxMs: { rule: rules.whole(0, durationMaxMs), default: 60_000, change: 'node' },
       timeoutMs: { rule: rules.whole(1, durationMaxMs), default: 2_000, change: resolverChange },
       recordsMax: { rule: rules.whole(1, 1_000_000), default: 1_000, change: 'node' },
       servers: { rule: servers, change: resolverChange },
@@ -191,8 +183,8 @@ export function applySettingChanges(before: DnsSettings, changes: object): DnsSe
   const port = question.type === 'address' ? question.port : undefined;
   const unset = { family: undefined, servers: undefined };
   const options = { ...limits, ...unset, type: question.type, name: question.name, port, resolver };
-  const { intervalMs, backoffMaxMs, ttlMaxMs, recordsMax } = dnsOptions.changed(options, changes);
-  return { ...before, intervalMs, backoffMaxMs, ttlMaxMs, recordsMax };
+  const { intervalMs, backoffMaxMs, recordsMax } = dnsOptions.changed(options, changes);
+  return { ...before, intervalMs, backoffMaxMs, recordsMax };
 }
 
 /**

@@ -208,8 +208,8 @@ describe('watch', () => {
     await stopAndExpectWatchEnd(setup, reading);
   });
 
-  test('watch does not poll before the TTL, capped by ttlMaxMs, has expired', async () => {
-    const setup = setUpDiscovery({ ...byAddress, family: 4, intervalMs: 1_000, ttlMaxMs: 20_000 });
+  test('watch does not poll before the TTL, capped at a minute, has expired', async () => {
+    const setup = setUpDiscovery({ ...byAddress, family: 4, intervalMs: 1_000 });
     const { simulation, resolver } = setup;
     resolver.v4 = [{ address: '10.0.0.1', ttlMs: 10_000 }];
     const { reading } = recordWatch(setup);
@@ -218,9 +218,9 @@ describe('watch', () => {
     resolver.v4 = [{ address: '10.0.0.1', ttlMs: 86_400_000 }];
     await simulation.advance(2_502);
     expect(resolver.queries).toHaveLength(2);
-    await simulation.advance(17_000);
+    await simulation.advance(57_000);
     expect(resolver.queries).toHaveLength(2);
-    await simulation.advance(8_001);
+    await simulation.advance(18_001);
     expect(resolver.queries).toHaveLength(3);
     await stopAndExpectWatchEnd(setup, reading);
   });

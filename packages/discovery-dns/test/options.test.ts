@@ -18,7 +18,6 @@ describe('options', () => {
       question: { type: 'srv', name: 'carts.example' },
       intervalMs: undefined,
       backoffMaxMs: 60_000,
-      ttlMaxMs: 60_000,
       timeoutMs: 2_000,
       recordsMax: 1_000,
     });
@@ -50,7 +49,6 @@ describe('options', () => {
     ['an unknown address family', { ...byAddress, family: 5 }, 'family'],
     ['an interval of 0', { ...bySrv, intervalMs: 0 }, 'intervalMs'],
     ['a backoff of 0', { ...bySrv, backoffMaxMs: 0 }, 'backoffMaxMs'],
-    ['a negative ttlMaxMs', { ...bySrv, ttlMaxMs: -1 }, 'ttlMaxMs'],
     ['a timeout longer than any timer', { ...bySrv, timeoutMs: 2 ** 31 }, 'timeoutMs'],
     ['a recordsMax of 0', { ...bySrv, recordsMax: 0 }, 'recordsMax'],
     ['an empty list of name servers', { ...bySrv, servers: [] }, 'servers'],

@@ -13,7 +13,6 @@ import {
   pause,
   type PluginChange,
   type PluginContext,
-  type SettledOptions,
   withTimeout,
 } from '@actor/core/plugin';
 
@@ -32,11 +31,6 @@ export interface StaticOptions {
    * @defaultValue none: a name is one node, and the transport resolves it on each connection attempt
    */
   readonly resolve?: ((host: string) => Promise<readonly string[]>) | undefined;
-  /**
-   * How often `watch` resolves the names again, in milliseconds. Without `resolve`, the list never changes.
-   * @defaultValue the cluster's `discoveryIntervalMs`
-   */
-  readonly resolveIntervalMs?: number | undefined;
 }
 
 /** The parts of the plugin context that the discovery uses. */
@@ -48,7 +42,6 @@ export const staticOptions: OptionTable<StaticOptions, keyof StaticOptions> = ne
     rule: rules.callable,
     change: { restart: 'it determines whether the list contains all initial nodes' },
   },
-  resolveIntervalMs: { rule: rules.positive, change: 'node' },
 });
 
 /**
@@ -88,7 +81,6 @@ export class StaticDiscovery implements Discovery {
   readonly complete: boolean;
   readonly #nodes: readonly NodeInfo[];
   readonly #resolveHost: StaticOptions['resolve'];
-  #options: SettledOptions<StaticOptions, keyof StaticOptions>;
   readonly #context: StaticContext;
   readonly #stopController = new AbortController();
   /** The last successful result for each name, used as a fallback when the resolver fails. */
@@ -97,7 +89,6 @@ export class StaticDiscovery implements Discovery {
   constructor(nodes: readonly NodeInfo[], options: StaticOptions, context: StaticContext) {
     this.#nodes = nodes;
     this.#resolveHost = options.resolve;
-    this.#options = { resolve: options.resolve, resolveIntervalMs: options.resolveIntervalMs };
     this.#context = context;
     this.complete = options.resolve === undefined;
   }
@@ -118,12 +109,9 @@ export class StaticDiscovery implements Discovery {
   }
 
   prepareChange({ options }: PluginChange): () => void {
-    const next = staticOptions.changed(this.#options, options);
-    return () => void (this.#options = next);
-  }
-
-  get #intervalMs(): number {
-    return this.#options.resolveIntervalMs ?? this.#context.timing.discoveryIntervalMs;
+    // This rejects a change of `resolve`, which is the only option.
+    staticOptions.changed({ resolve: this.#resolveHost }, options);
+    return () => {};
   }
 
   async discover(options: { readonly signal?: AbortSignal | undefined } = {}): Promise<readonly NodeInfo[]> {
@@ -171,7 +159,8 @@ export class StaticDiscovery implements Discovery {
       if (signal.aborted) return;
       if (nodes !== undefined && key !== last) yield nodes;
       last = key;
-      if (this.#resolveHost !== undefined) await pause(this.#context.runtime, this.#intervalMs, signal);
+      const { runtime, timing } = this.#context;
+      if (this.#resolveHost !== undefined) await pause(runtime, timing.discoveryIntervalMs, signal);
       // Without `resolve`, the list can't change.
       else if (!signal.aborted) await new Promise<void>((resolve) => onAbort(signal, resolve));
     }

@@ -7,10 +7,8 @@ import { staticDiscovery, type StaticAddress, type StaticOptions } from '../src/
 function make(addresses: readonly StaticAddress[], options?: StaticOptions) {
   const simulation = new Simulation();
   const runtime = simulation.runtime('a');
-  const discovery = staticDiscovery(
-    addresses,
-    options,
-  )({ runtime, logger: silentLogger, timing: defaultTiming });
+  const timing = { ...defaultTiming, discoveryIntervalMs: 100 };
+  const discovery = staticDiscovery(addresses, options)({ runtime, logger: silentLogger, timing });
   return { simulation, discovery };
 }
 
@@ -42,7 +40,7 @@ describe('the address list', () => {
     ['an entry that is not an address', ['10.0.0.1:1', 'nowhere'], {}, 'addresses[1]'],
     ['an address with port 0', ['10.0.0.1:0'], {}, 'addresses[0]'],
     ['a node whose port is too large', [{ host: 'a', port: 70_000 }], {}, 'addresses[0]'],
-    ['an interval of 0', [], { resolveIntervalMs: 0 }, 'resolveIntervalMs'],
+    ['a resolver that is not a function', [], { resolve: 0 as never }, 'resolve'],
   ])('%s is rejected with its path', (_, addresses, options, path) => {
     expect(() => staticDiscovery(addresses, options)).toThrow(
       expect.objectContaining({ code: 'ACTOR_CONFIG_INVALID', details: expect.objectContaining({ path }) }),
@@ -98,10 +96,10 @@ describe('a name that stands for several nodes', () => {
     });
   });
 
-  test('watch resolves names every resolveIntervalMs and yields when the addresses change', async () => {
+  test('watch resolves names repeatedly and yields when the addresses change', async () => {
     let answer: string[] | undefined = ['10.0.0.1'];
     const resolve = () => (answer ? Promise.resolve(answer) : Promise.reject(new Error('SERVFAIL')));
-    const { simulation, discovery } = make(['seeds:1'], { resolve, resolveIntervalMs: 100 });
+    const { simulation, discovery } = make(['seeds:1'], { resolve });
     const seen: string[] = [];
     const reading = (async () => {
       for await (const nodes of discovery.watch()) seen.push(nodes.map((node) => node.address.host).join());
@@ -117,24 +115,10 @@ describe('a name that stands for several nodes', () => {
     await simulation.settle(reading);
   });
 
-  test('a changed resolveIntervalMs takes effect at runtime', async () => {
-    let asked = 0;
-    const resolve = () => Promise.resolve([`10.0.0.${(asked += 1)}`]);
-    const { simulation, discovery } = make(['seeds:1'], { resolve, resolveIntervalMs: 100 });
-    discovery.prepareChange({ options: { resolveIntervalMs: 400 }, timing: defaultTiming, agreed: {} })();
-    const reading = (async () => {
-      for await (const _ of discovery.watch());
-    })();
-    await simulation.advance(1_000);
-    expect(asked).toBe(3);
-    await discovery.stop();
-    await simulation.settle(reading);
-  });
-
   test('watch does not yield when only the order of the addresses changes', async () => {
     const hosts = ['10.0.0.1', '10.0.0.2'];
     const resolve = () => Promise.resolve([...hosts.reverse()]);
-    const { simulation, discovery } = make(['seeds:1'], { resolve, resolveIntervalMs: 100 });
+    const { simulation, discovery } = make(['seeds:1'], { resolve });
     let reports = 0;
     const reading = (async () => {
       for await (const _ of discovery.watch()) reports += 1;
@@ -164,7 +148,7 @@ describe('a name that stands for several nodes', () => {
     ]);
   });
 
-  test('watch resolves names every discoveryIntervalMs by default', async () => {
+  test('watch resolves names every discoveryIntervalMs', async () => {
     let asked = 0;
     const { simulation, discovery } = make(['seeds:1'], {
       resolve: () => {
@@ -176,7 +160,7 @@ describe('a name that stands for several nodes', () => {
     const reading = (async () => {
       for await (const _ of discovery.watch({ signal: controller.signal }));
     })();
-    await simulation.advance(10_500);
+    await simulation.advance(210);
     expect(asked).toBe(3);
     controller.abort();
     await simulation.settle(reading);

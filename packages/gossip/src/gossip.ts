@@ -53,6 +53,9 @@ import {
 } from './options.ts';
 import { readRegister, writeRegister } from './registers.ts';
 
+/** How long `leave` waits for the departure to be broadcast. */
+const leaveTimeoutMs = 5_000;
+
 /**
  * Creates a SWIM membership plugin with replicated maps, counters and sets. The load on each node doesn't
  * grow with the size of the cluster.
@@ -295,7 +298,7 @@ export class GossipConsensus implements Membership, Consensus<GossipGuarantees> 
 
   leave(): Promise<void> {
     return new Promise((resolve) => {
-      const timer = this.#context.runtime.after(this.#options.leaveTimeoutMs, () => done());
+      const timer = this.#context.runtime.after(leaveTimeoutMs, () => done());
       const done = (): void => {
         timer.cancel();
         this.#pendingLeaves.delete(done);

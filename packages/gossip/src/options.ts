@@ -60,11 +60,6 @@ export interface GossipOptions {
    * @defaultValue 86_400_000
    */
   readonly graceMs?: number | undefined;
-  /**
-   * The maximum time that `leave` waits for the departure to be broadcast, in milliseconds.
-   * @defaultValue 5000
-   */
-  readonly leaveTimeoutMs?: number | undefined;
 }
 
 type Limits = Omit<ValidatedGossipOptions, 'preset' | 'udp' | 'probeIntervalMs' | 'membersMax'>;
@@ -122,7 +117,6 @@ export const gossipOptions: OptionTable<GossipOptions, 'preset' | 'udp' | 'probe
         default: 86_400_000,
         change: { restart: 'the value is fixed when the shared state is created' },
       },
-      leaveTimeoutMs: { rule: positiveIntegerRule, default: 5_000, change: 'node' },
     },
     { under: 'gossip' },
   );

@@ -94,28 +94,12 @@ export interface TcpOptions {
    * @defaultValue 3
    */
   readonly keepAliveMissesMax?: number | undefined;
-  /**
-   * The delay after the first failed dial, in milliseconds. It doubles with each further failure, and has
-   * jitter.
-   * @defaultValue the cluster's `retryDelayMs`
-   */
-  readonly backoffMinMs?: number | undefined;
-  /**
-   * The longest delay between two dials, in milliseconds.
-   * @defaultValue twice `backoffMinMs`
-   */
-  readonly backoffMaxMs?: number | undefined;
 }
 
-/**
- * The validated options, with defaults applied. The backoff options may still be undefined, because their
- * defaults depend on the cluster's timing.
- */
-export type TcpSettings = Complete<Omit<TcpOptions, 'secret' | 'tls' | 'backoffMinMs' | 'backoffMaxMs'>> & {
+/** The validated options, with defaults applied. */
+export type TcpSettings = Complete<Omit<TcpOptions, 'secret' | 'tls'>> & {
   readonly secrets: readonly (string | Uint8Array)[];
   readonly tls: TlsIdentity | undefined;
-  readonly backoffMinMs: number | undefined;
-  readonly backoffMaxMs: number | undefined;
   /** Whether `secret` was passed as undefined, typically from an environment variable that is not set. */
   readonly isSecretMissing: boolean;
 };
@@ -168,48 +152,44 @@ const advertiseOptions = new OptionTable<NonNullable<TcpOptions['advertise']>, '
   port: { rule: rules.whole(1, 65_535) },
 });
 
-export const tcpOptions: OptionTable<TcpOptions, 'secret' | 'tls' | 'backoffMinMs' | 'backoffMaxMs'> =
-  new OptionTable(
-    {
-      secret: { rule: secret, secret: true, change: 'node' },
-      tls: { rule: tlsOptions.rule, secret: true, change: 'node' },
-      insecure: {
-        rule: rules.flag,
-        default: false,
-        change: { restart: 'it is checked when the port is opened' },
-      },
-      advertise: {
-        rule: advertiseOptions.rule,
-        default: {},
-        change: { restart: 'the other nodes know this node by its address' },
-      },
-      frameMaxBytes: {
-        rule: rules.whole(1_024, 2 ** 31),
-        default: 64 * 1024 ** 2,
-        change: { restart: 'peers receive this limit when they connect' },
-      },
-      queueMaxBytes: { rule: rules.whole(1), default: 16 * 1024 ** 2, change: 'node' },
-      chunkBytes: { rule: rules.whole(1_024, 2 ** 31), default: 64 * 1024, change: 'node' },
-      handshakeTimeoutMs: { rule: rules.whole(1, 2 ** 31), default: 5_000, change: 'node' },
-      pendingMax: { rule: rules.whole(1, 1_000_000), default: 256, change: 'node' },
-      pendingPerAddressMax: { rule: rules.whole(1, 1_000_000), default: 64, change: 'node' },
-      linksMax: { rule: rules.whole(1, 1_000_000), default: 1_024, change: 'node' },
-      keepAliveMs: { rule: rules.whole(1, 2 ** 31), default: 5_000, change: 'node' },
-      keepAliveMissesMax: { rule: rules.whole(1, 1_000), default: 3, change: 'node' },
-      backoffMinMs: { rule: rules.whole(1, 2 ** 31), change: 'node' },
-      backoffMaxMs: { rule: rules.whole(1, 2 ** 31), change: 'node' },
+export const tcpOptions: OptionTable<TcpOptions, 'secret' | 'tls'> = new OptionTable(
+  {
+    secret: { rule: secret, secret: true, change: 'node' },
+    tls: { rule: tlsOptions.rule, secret: true, change: 'node' },
+    insecure: {
+      rule: rules.flag,
+      default: false,
+      change: { restart: 'it is checked when the port is opened' },
     },
-    {
-      under: 'transport',
-      takesNull: true,
-      together: ({ secret, tls, insecure, backoffMinMs = 0, backoffMaxMs = Infinity }) => ({
-        [insecure ? 'insecure' : 'tls']:
-          [secret, tls, insecure].filter(Boolean).length > 1 &&
-          'conflicts with another option: choose one of secret, tls and insecure',
-        backoffMaxMs: backoffMaxMs < backoffMinMs && 'must not be less than transport.backoffMinMs',
-      }),
+    advertise: {
+      rule: advertiseOptions.rule,
+      default: {},
+      change: { restart: 'the other nodes know this node by its address' },
     },
-  );
+    frameMaxBytes: {
+      rule: rules.whole(1_024, 2 ** 31),
+      default: 64 * 1024 ** 2,
+      change: { restart: 'peers receive this limit when they connect' },
+    },
+    queueMaxBytes: { rule: rules.whole(1), default: 16 * 1024 ** 2, change: 'node' },
+    chunkBytes: { rule: rules.whole(1_024, 2 ** 31), default: 64 * 1024, change: 'node' },
+    handshakeTimeoutMs: { rule: rules.whole(1, 2 ** 31), default: 5_000, change: 'node' },
+    pendingMax: { rule: rules.whole(1, 1_000_000), default: 256, change: 'node' },
+    pendingPerAddressMax: { rule: rules.whole(1, 1_000_000), default: 64, change: 'node' },
+    linksMax: { rule: rules.whole(1, 1_000_000), default: 1_024, change: 'node' },
+    keepAliveMs: { rule: rules.whole(1, 2 ** 31), default: 5_000, change: 'node' },
+    keepAliveMissesMax: { rule: rules.whole(1, 1_000), default: 3, change: 'node' },
+  },
+  {
+    under: 'transport',
+    takesNull: true,
+    together: ({ secret, tls, insecure }) => ({
+      [insecure ? 'insecure' : 'tls']:
+        [secret, tls, insecure].filter(Boolean).length > 1 &&
+        'conflicts with another option: choose one of secret, tls and insecure',
+    }),
+  },
+);
 
 /** Returns the error for an invalid option that is detected only when the transport is created for a node. */
 export const invalidOption = (path: string, message: string, cause?: unknown): ActorError =>

@@ -196,7 +196,10 @@ describe('a link', () => {
 
   test('frames left unsent by a lost connection are delivered before frames sent after the disconnect', async () => {
     // Waiting frames are dropped after `maxRetries` failed dials. The long backoff keeps them until the peer is back.
-    const a = await start({ queueMaxBytes: 64 * mebibyte, backoffMinMs: 120_000 }, { nodeId: 'a' });
+    const a = await start(
+      { queueMaxBytes: 64 * mebibyte },
+      { nodeId: 'a', timing: { retryDelayMs: 120_000 } },
+    );
     const to = await rawServer((socket) => socket.destroy());
     const identity = { nodeId: 'x', incarnation: 1, address: to };
     const [, stalled] = await rawLink(a.address, 'x', { identity, frameMaxBytes: 64 * mebibyte });

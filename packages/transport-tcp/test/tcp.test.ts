@@ -33,7 +33,6 @@ describe('tcp()', () => {
     ['transport.linkMax is not an option', { linkMax: 9 } as object],
     ['transport.keepAliveMs', { keepAliveMs: Infinity }],
     ['transport.keepAliveMissesMax', { keepAliveMissesMax: 0 }],
-    ['transport.backoffMaxMs', { backoffMinMs: 10, backoffMaxMs: 5 }],
     ['transport.advertise.port', { advertise: { port: 70_000 } }],
     ['transport.advertise.host', { advertise: { host: '' } }],
     ['transport.advertise.host', { advertise: { host: 'a.example/b' } }],

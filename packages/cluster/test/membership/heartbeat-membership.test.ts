@@ -159,12 +159,12 @@ test('consecutive invalid membership messages from a peer log one warning and ha
 });
 
 describe('leaving', () => {
-  test('leave() resolves at leaveTimeoutMs if no member acknowledges it', async () => {
-    harness = new Harness({ leaveTimeoutMs: 700 });
+  test('leave() resolves after a second if no member acknowledges it', async () => {
+    harness = new Harness();
     await harness.addMember();
     let isDone = false;
     const leave = harness.membership.leave().then(() => (isDone = true));
-    harness.advance(699);
+    harness.advance(999);
     await turn();
     expect(isDone).toBe(false);
     harness.advance(1);
@@ -268,9 +268,7 @@ test.each([
   ['suspectTimeoutMs', -1],
   ['stallTimeoutMs', 0],
   ['phiThreshold', Number.NaN],
-  ['windowMax', 1.5],
   ['membersMax', 0],
-  ['leaveTimeoutMs', Infinity],
 ])('heartbeats() throws when %s is %d', (path, value) => {
   expect(() => heartbeats({ [path]: value })).toThrow(
     expect.objectContaining({

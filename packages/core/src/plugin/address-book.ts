@@ -10,16 +10,17 @@ import type { AddressBook, Timing } from './context.ts';
 import { formatAddress, type NodeAddress, type NodeId, type PeerIdentity } from '../runtime/node.ts';
 import type { Transport } from './transport.ts';
 
+/** How long a dial and its reply may take before the attempt counts as failed. */
+const answerMs = 1_000;
+/** The maximum number of nodes to remember. The least recently updated entry is evicted first. */
+const nodesMax = 16_384;
+
 export interface NodeAddressBookOptions {
   readonly nodeId: NodeId;
   readonly transport: Transport;
   readonly channels: Channels;
   readonly runtime: Runtime;
   readonly timing: Timing;
-  /** How long a dial and its reply may take before the attempt counts as failed. */
-  readonly answerMs: number;
-  /** The maximum number of nodes to remember. The least recently updated entry is evicted first. */
-  readonly nodesMax: number;
 }
 
 interface AddressEntry {
@@ -135,7 +136,7 @@ export class NodeAddressBook implements AddressBook {
     entries.delete(key);
     entries.set(key, value);
     for (const oldest of entries.keys()) {
-      if (entries.size <= this.#options.nodesMax) break;
+      if (entries.size <= nodesMax) break;
       entries.delete(oldest);
     }
   }
@@ -184,10 +185,9 @@ class PendingConnect {
   }
 
   startAttempt(): void {
-    const { runtime, answerMs } = this.#options;
     this.#attemptCount += 1;
     this.#isAttemptInProgress = true;
-    this.#timer = runtime.after(answerMs, () => this.#onAttemptFailed());
+    this.#timer = this.#options.runtime.after(answerMs, () => this.#onAttemptFailed());
     // The transport may report a failed dial synchronously, inside `sendRequest`. The attempt has then
     // already been counted as failed, and must not be counted again.
     if (!this.#callbacks.sendRequest() && this.#isAttemptInProgress) this.#onAttemptFailed();

@@ -19,11 +19,11 @@ export interface ChannelsOptions {
   readonly addressOf: (nodeId: NodeId) => NodeAddress | undefined;
   readonly logger: Logger;
   readonly metrics: Metrics;
-  /** The maximum number of warnings about undeliverable frames. All such frames are counted. */
-  readonly warningsMax: number;
 }
 
 const nameMaxBytes = 32;
+/** The maximum number of warnings about undeliverable frames. All such frames are counted. */
+const warningsMax = 100;
 
 export class Channels {
   /** The host's own channel, which has the empty name. */
@@ -138,7 +138,7 @@ export class Channels {
 
   /** Logs a warning once per key. Values from the peer go into the fields, which the logger escapes. */
   #warnOnce(key: string, peer: PeerIdentity, message: string, channel?: string): void {
-    if (this.#loggedWarningKeys.has(key) || this.#loggedWarningKeys.size >= this.#options.warningsMax) return;
+    if (this.#loggedWarningKeys.has(key) || this.#loggedWarningKeys.size >= warningsMax) return;
     this.#loggedWarningKeys.add(key);
     this.#options.logger.warn({ ...aboutPeer(peer), channel }, message);
   }

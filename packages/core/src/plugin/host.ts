@@ -76,21 +76,6 @@ export interface PluginHostOptions {
    * @defaultValue no metrics are recorded
    */
   readonly metrics?: Metrics | undefined;
-  /**
-   * How long a dial and its reply may take before `connect` counts the attempt as failed, in milliseconds.
-   * @defaultValue 1000
-   */
-  readonly answerMs?: number | undefined;
-  /**
-   * The maximum number of node addresses to remember. The least recently updated one is evicted first.
-   * @defaultValue 16384
-   */
-  readonly nodesMax?: number | undefined;
-  /**
-   * The maximum number of warnings about undeliverable frames. Further ones are only counted.
-   * @defaultValue 100
-   */
-  readonly warningsMax?: number | undefined;
 }
 
 /** Runs plugins over one transport. Create one with {@link pluginHost}. */
@@ -141,9 +126,6 @@ const hostOptions = new OptionTable<
     datagrams: { rule: rules.object },
     logger: { rule: rules.logger, default: consoleLogger() },
     metrics: { rule: rules.metrics, default: noMetrics },
-    answerMs: { rule: rules.positive, default: 1_000 },
-    nodesMax: { rule: rules.whole(1), default: 16_384 },
-    warningsMax: { rule: rules.whole(0), default: 100 },
   },
   { takesNull: true },
 );

@@ -30,10 +30,7 @@ export interface FaultNetworkOptions {
    */
   readonly hostile?:
     | Overrides<
-        Pick<
-          LinkConditions,
-          'lossRate' | 'duplicationRate' | 'replayRate' | 'replayMaxMs' | 'reorderRate' | 'corruptionRate'
-        >
+        Pick<LinkConditions, 'lossRate' | 'duplicationRate' | 'replayRate' | 'reorderRate' | 'corruptionRate'>
       >
     | undefined;
   /**
@@ -63,7 +60,6 @@ const conditionOptions = new OptionTable<Overrides<LinkConditions>, keyof LinkCo
   lossRate: nonNegativeOptionRow,
   duplicationRate: nonNegativeOptionRow,
   replayRate: nonNegativeOptionRow,
-  replayMaxMs: nonNegativeOptionRow,
   reorderRate: nonNegativeOptionRow,
   corruptionRate: nonNegativeOptionRow,
 });

@@ -6,6 +6,8 @@ import { type Overrides, withoutGaps } from '../options/partial-options.ts';
 import type { NodeId } from '../runtime/node.ts';
 import type { RandomStream } from './random-stream.ts';
 
+const replayMaxMs = 10_000;
+
 /** The behaviour of one direction of a link. Rates are probabilities per packet, in [0, 1]. */
 export interface LinkConditions {
   /** The minimum latency, in milliseconds. */
@@ -18,10 +20,8 @@ export interface LinkConditions {
   readonly lossRate: number;
   /** The probability that a packet arrives a second time shortly afterwards. */
   readonly duplicationRate: number;
-  /** The probability that a packet arrives a second time, up to `replayMaxMs` later. */
+  /** The probability that a packet arrives a second time, up to ten seconds later. */
   readonly replayRate: number;
-  /** The longest delay of a replayed packet, in milliseconds. */
-  readonly replayMaxMs: number;
   /** The probability that a packet is delayed so that later ones overtake it. */
   readonly reorderRate: number;
   /** The probability that one bit of a packet is flipped. */
@@ -37,7 +37,6 @@ const perfectLink: LinkConditions = {
   lossRate: 0,
   duplicationRate: 0,
   replayRate: 0,
-  replayMaxMs: 10_000,
   reorderRate: 0,
   corruptionRate: 0,
   resetRate: 0,
@@ -185,7 +184,7 @@ export class LinkModel {
     const delayMs = conditions.delayMinMs + random.exponential(conditions.delayMeanMs);
     const lateMs = conditions.delayMinMs + random.exponential(conditions.delayMeanMs);
     const againMs = conditions.delayMinMs + random.exponential(conditions.delayMeanMs);
-    const replayMs = random.next() * conditions.replayMaxMs;
+    const replayMs = random.next() * replayMaxMs;
     const corruption = random.chance(conditions.corruptionRate);
     const corruptAt = random.next();
     if (isLost || isReset) return { arrivals: [], isReset };

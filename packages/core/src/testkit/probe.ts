@@ -18,6 +18,9 @@ import type { ActorRef, SendResult } from '../contract/ref.ts';
 import type { ActorSystem } from '../system/system.ts';
 import { type AnyMessage, type ProbeMessage, toProbeMessage } from './probe-message.ts';
 
+/** The maximum number of buffered messages. Further messages are rejected, as by a full mailbox. */
+const messagesMax = 10_000;
+
 type ViewValue<F> = F extends (...params: never) => LiveView<infer T> ? T : never;
 
 export interface ProbeOptions {
@@ -31,17 +34,11 @@ export interface ProbeOptions {
    * @defaultValue 1000
    */
   readonly withinMs?: number | undefined;
-  /**
-   * The maximum number of buffered messages. Further messages are rejected, as by a full mailbox.
-   * @defaultValue 10_000
-   */
-  readonly messagesMax?: number | undefined;
 }
 
 const probeOptions = new OptionTable<ProbeOptions, 'name'>({
   name: { rule: rules.string },
   withinMs: { rule: rules.duration(0), default: 1_000 },
-  messagesMax: { rule: rules.whole(1), default: 10_000 },
 });
 
 const expectOptions = new OptionTable<
@@ -92,7 +89,6 @@ export class Probe<M extends Messages = Messages> implements AsyncDisposable {
   readonly #system: ActorSystem;
   readonly #cell: ProbeCell;
   readonly #defaultTimeoutMs: number;
-  readonly #messagesMax: number;
   readonly #bufferedMessages: AnyMessage[] = [];
   readonly #ignoredNames = new Set<string>();
   readonly #viewValues = new Map<string, unknown>();
@@ -101,10 +97,9 @@ export class Probe<M extends Messages = Messages> implements AsyncDisposable {
 
   /** See {@link probe}. */
   constructor(system: ActorSystem, protocol: Protocol<M>, options: ProbeOptions) {
-    const { name, withinMs, messagesMax } = probeOptions.read(options);
+    const { name, withinMs } = probeOptions.read(options);
     this.#system = system;
     this.#defaultTimeoutMs = withinMs;
-    this.#messagesMax = messagesMax;
     const viewNames = [...protocol.methods.values()].flatMap((method) => (method.view ? method.name : []));
     const made: { cell?: ProbeCell } = {};
     const blueprint: Actor = {
@@ -232,9 +227,9 @@ export class Probe<M extends Messages = Messages> implements AsyncDisposable {
 
   #receive(envelope: Envelope): SendResult {
     const { kernel, address } = this.#cell;
-    if (this.#bufferedMessages.length >= this.#messagesMax) {
+    if (this.#bufferedMessages.length >= messagesMax) {
       kernel.discard(envelope, address, 'mailbox-full');
-      envelope.reply?.reject(mailboxFullError(address, this.#messagesMax));
+      envelope.reply?.reject(mailboxFullError(address, messagesMax));
       return 'rejected';
     }
     kernel.processedMessageCount += 1;

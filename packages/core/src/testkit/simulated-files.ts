@@ -10,16 +10,14 @@ import { Directory, type Entry, Inode } from './simulated-disk.ts';
 import type { SimulatedRuntime } from './simulated-runtime.ts';
 import type { Simulation } from './simulation.ts';
 
+/** How long an operation in the page cache takes. */
+const cacheLatencyMs = 0.02;
+
 export interface SimulatedFilesOptions {
   /** The simulation that provides time and randomness. */
   readonly simulation: Simulation;
   /** The name of the disk's machine, which selects the disk's random stream. */
   readonly node: string;
-  /**
-   * How long an operation in the page cache takes, in milliseconds.
-   * @defaultValue 0.02
-   */
-  readonly cacheMs?: number | undefined;
   /**
    * The mean duration of a sync, in milliseconds. Each sync takes at least half of this, and occasionally
    * much longer.
@@ -31,7 +29,6 @@ export interface SimulatedFilesOptions {
 const filesOptions = new OptionTable<SimulatedFilesOptions>({
   simulation: { rule: rules.object, required: true },
   node: { rule: rules.string, required: true },
-  cacheMs: { rule: rules.duration(0), default: 0.02 },
   syncMs: { rule: rules.duration(0), default: 1 },
 });
 
@@ -52,7 +49,6 @@ const powerLossOptions = new OptionTable<{
 export class SimulatedFiles {
   readonly #options: SimulatedFilesOptions;
   readonly #random: RandomStream;
-  readonly #cacheLatencyMs: number;
   readonly #syncLatencyMs: number;
   readonly #root = new Directory();
   readonly #lockHolders = new Map<string, SimulatedRuntime>();
@@ -60,16 +56,15 @@ export class SimulatedFiles {
   readonly faults: DiskFaults = new DiskFaults(this.#root, (path) => this.#resolveParent(path, 'fault'));
 
   constructor(options: SimulatedFilesOptions) {
-    const { cacheMs, syncMs } = filesOptions.read(options);
+    const { syncMs } = filesOptions.read(options);
     this.#options = options;
     this.#random = options.simulation.random(`disk/${options.node}`);
-    this.#cacheLatencyMs = cacheMs;
     this.#syncLatencyMs = syncMs;
   }
 
   /** Returns the file system for one simulated process. */
   of(runtime: SimulatedRuntime): FileSystem {
-    const cached = <T>(body: () => T): Promise<T> => runAfter(runtime, this.#cacheLatencyMs, body);
+    const cached = <T>(body: () => T): Promise<T> => runAfter(runtime, cacheLatencyMs, body);
     const synced = <T>(body: () => T): Promise<T> => {
       const ms = this.#syncLatencyMs / 2 + this.#random.exponential(this.#syncLatencyMs / 2);
       return runAfter(runtime, ms + this.faults.takeDelay(), body);
@@ -172,7 +167,7 @@ export class SimulatedFiles {
     if (holder?.isDead === false) throw fsError('EBUSY', `locked by ${holder.node}`, 'lock', path);
     this.#lockHolders.set(lockKey, runtime);
     return {
-      release: () => runAfter(runtime, this.#cacheLatencyMs, () => void this.#lockHolders.delete(lockKey)),
+      release: () => runAfter(runtime, cacheLatencyMs, () => void this.#lockHolders.delete(lockKey)),
     };
   }
 

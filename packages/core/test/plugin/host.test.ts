@@ -171,10 +171,10 @@ describe('undeliverable frames', () => {
   });
 
   test('warnings about unknown channels are bounded, however many names a peer sends', async () => {
-    const b = await start('b', { warningsMax: 3 });
-    for (let i = 0; i < 100; i += 1) transportOf(b).deliver(peer('a'), bytes(1, i));
-    expect(warnings).toHaveLength(3);
-    expect(counts.get('actor_frames_unheard_total')).toBe(100);
+    const b = await start('b');
+    for (let i = 0; i < 120; i += 1) transportOf(b).deliver(peer('a'), bytes(1, i));
+    expect(warnings).toHaveLength(100);
+    expect(counts.get('actor_frames_unheard_total')).toBe(120);
   });
 });
 
@@ -196,8 +196,9 @@ describe('the address book', () => {
   });
 
   test('a full address book evicts the least recently updated node', async () => {
-    const a = await start('a', { nodesMax: 2 });
-    for (const nodeId of ['x', 'y', 'x', 'z']) a.addresses.learn(nodeId, addressOf(nodeId));
+    const a = await start('a');
+    const others = Array.from({ length: 16_382 }, (_, index) => `n${index}`);
+    for (const nodeId of ['x', 'y', ...others, 'x', 'z']) a.addresses.learn(nodeId, addressOf(nodeId));
     const channel = a.context.channel('c', 'user');
     expect(['x', 'y', 'z'].map((nodeId) => channel.send(nodeId, bytes()))).toEqual([true, false, true]);
   });
@@ -208,14 +209,14 @@ describe('the address book', () => {
     await expect(simulation.settle(found)).resolves.toEqual(peer('b', 7));
   });
 
-  test('the address book remembers which node replied at each address, up to nodesMax', async () => {
-    const a = await start('a', { nodesMax: 2 });
+  test('the address book remembers which node replied at each address', async () => {
+    const a = await start('a');
     for (const name of ['b', 'c', 'd']) {
       await start(name);
       await simulation.settle(a.addresses.connect(addressOf(name)));
     }
     const answered = ['b', 'c', 'd', 'e'].map((name) => a.addresses.nodeAt(addressOf(name)));
-    expect(answered).toEqual([undefined, 'c', 'd', undefined]);
+    expect(answered).toEqual(['b', 'c', 'd', undefined]);
   });
 
   test('connect retries with jitter until a node is listening', async () => {
@@ -241,14 +242,14 @@ describe('the address book', () => {
     expect(simulation.nowMs).toBeLessThan(451);
   });
 
-  test('connect counts an attempt without a reply as failed after answerMs', async () => {
-    const a = await start('a', { timing: { maxRetries: 1, retryDelayMs: 100 }, answerMs: 400 });
+  test('connect counts an attempt without a reply as failed after a second', async () => {
+    const a = await start('a', { timing: { maxRetries: 1, retryDelayMs: 100 } });
     wire.silent.add('wire:98');
     const failed = a.addresses.connect(addressOf('b')).catch((error: unknown) => error);
     await expect(simulation.settle(failed)).resolves.toMatchObject({ code: 'ACTOR_NO_ROUTE' });
     expect(transportOf(a).sent).toHaveLength(2);
-    expect(simulation.nowMs).toBeGreaterThan(850);
-    expect(simulation.nowMs).toBeLessThan(951);
+    expect(simulation.nowMs).toBeGreaterThan(2_050);
+    expect(simulation.nowMs).toBeLessThan(2_151);
   });
 
   test.each(['ACTOR_UNAUTHENTICATED', 'ACTOR_PROTOCOL_MISMATCH'] as const)(
@@ -314,9 +315,6 @@ describe('a plugin host', () => {
       transport: wire.factory,
       listen: { host: 'wire', port: 65_536 },
       incarnation: 0.5,
-      answerMs: 0,
-      nodesMax: 0,
-      warningsMax: -1,
       timing: { maxRetries: -1, retryDelayMs: NaN, heartbeatIntervalMs: 0, discoveryIntervalMs: Infinity },
     };
     let thrown: unknown;
@@ -326,7 +324,7 @@ describe('a plugin host', () => {
       thrown = error;
     }
     expect(thrown).toMatchObject({ code: 'ACTOR_CONFIG_INVALID' });
-    expect((thrown as ActorError).details['faults']).toHaveLength(11);
+    expect((thrown as ActorError).details['faults']).toHaveLength(8);
   });
 
   test('a plugin host defaults to the wall clock as its incarnation and to the default timing', async () => {

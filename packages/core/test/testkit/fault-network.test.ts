@@ -314,11 +314,11 @@ describe('conditions that violate the transport contract', () => {
   });
 
   test('a replayed frame is not delivered after its link is down', async () => {
-    await setUp({ hostile: { replayRate: 1, replayMaxMs: 10 } });
+    await setUp({ hostile: { replayRate: 1 } });
     sendBytes('a', 'b', 1);
     await simulation.advance(0.5);
     node('b').inner.link(node('a').identity, false);
-    await simulation.advance(100);
+    await simulation.advance(11_000);
     expect(node('b').log).toEqual(['a:1', '-a']);
   });
 

@@ -175,13 +175,13 @@ describe('a probe', () => {
     expect((await settle(other.expectMessage('cancel'))).sender).toBeUndefined();
   });
 
-  test('a probe rejects messages beyond messagesMax', async () => {
-    const printer = probe(system, Printer, { messagesMax: 1 });
+  test('a probe rejects messages beyond 10,000', async () => {
+    const printer = probe(system, Printer);
+    for (let count = 1; count < 10_000; count += 1) printer.ref.tell.cancel(0);
     expect(printer.ref.tell.cancel(1)).toBe('accepted');
     expect(printer.ref.tell.cancel(2)).toBe('rejected');
     await expect(settle(printer.ref.ask.job({ pages: 1 }))).rejects.toMatchObject({
       code: 'ACTOR_MAILBOX_FULL',
     });
-    expect(() => probe(system, Printer, { messagesMax: 0 })).toThrow(/messagesMax/);
   });
 });

@@ -45,7 +45,6 @@ export interface GroupClientOptions {
   readonly requests: PendingRequests;
   readonly nodeOf: (peer: PeerId) => NodeId | undefined;
   readonly levels: readonly ReadLevel[];
-  readonly isForwarding: boolean;
   readonly proposalMaxBytes: number;
   /** The maximum size of an encoded command, including its header. */
   readonly commandMaxBytes: number;
@@ -127,7 +126,7 @@ export class GroupClient implements ConsensusGroup {
     options: Pick<ProposeOptions, 'signal' | 'timeoutMs'> = {},
     waitForSlot?: (timeout: RequestTimeout) => Promise<void>,
   ): Promise<Committed> {
-    const { group, nodeOf, isForwarding, rpc } = this.#options;
+    const { group, nodeOf, rpc } = this.#options;
     const { timeoutMs, signal } = options;
     const bytes = encodeCommand(command);
     const isIdempotent = command.kind !== 'value';
@@ -136,7 +135,7 @@ export class GroupClient implements ConsensusGroup {
       if (waitForSlot !== undefined) await waitForSlot(timeout);
       if (group.core.role === 'leader') return this.#commitLocally(bytes, timeout);
       const leader = nodeOf(group.core.leader);
-      if (leader === undefined || !isForwarding) throw notLeaderError(leader, isForwarding);
+      if (leader === undefined) throw notLeaderError(leader);
       // Don't forward to a disconnected leader. If it has died, the request would stay queued until it
       // restarts. If it is alive, it reconnects and the retry succeeds.
       if (!rpc.isLinked(leader))
@@ -330,7 +329,7 @@ function isTransient({ code, details, outcome, retryable }: ActorError): boolean
   // Don't retry this error, because it means that the request has already waited for a leader and timed out.
   if (code === 'ACTOR_NO_QUORUM' && outcome === 'none') return false;
   if (code === 'ACTOR_STORAGE_FULL' || details['reason'] === 'full') return false;
-  return retryable && details['isForwarding'] !== false;
+  return retryable;
 }
 
 /**
@@ -358,12 +357,12 @@ function toRefusalError(reason: RefusalReason, leader: NodeId | undefined): Acto
       );
 }
 
-function notLeaderError(leader: NodeId | undefined, isForwarding = true): ActorError {
+function notLeaderError(leader: NodeId | undefined): ActorError {
   const message =
     leader === undefined
       ? 'This node is not the Raft leader.'
       : `This node is not the Raft leader. The leader is ${leader}.`;
-  return new ActorError('ACTOR_NOT_LEADER', message, { details: { leader, isForwarding } });
+  return new ActorError('ACTOR_NOT_LEADER', message, { details: { leader } });
 }
 
 const leaderReplacedError = (nodeId: NodeId): ActorError =>

@@ -12,7 +12,6 @@ export interface Tunables extends Pick<
   | 'keepEntries'
 > {
   readonly electionTimeoutMs: number;
-  readonly isForwarding: boolean;
 }
 
 export class LiveOptions {
@@ -48,6 +47,5 @@ function pickTunables(options: ResolvedRaftOptions, { electionTimeoutMs }: TickT
     snapshotAfterBytes: options.snapshotAfterBytes,
     keepEntries: options.keepEntries,
     electionTimeoutMs,
-    isForwarding: options.forwarding,
   };
 }

@@ -52,18 +52,6 @@ describe('proposals', () => {
     expect(new Set(given)).toEqual(new Set(['Uint8Array']));
   });
 
-  test('with forwarding disabled, a follower rejects a proposal and names the leader', async () => {
-    const world = await World.running('abc', { forwarding: false });
-    const { nodeId } = await world.leader();
-    const proposal = world.follower().raft.propose(bytes('one'));
-    await expect(world.settle(proposal)).rejects.toMatchObject({
-      code: 'ACTOR_NOT_LEADER',
-      outcome: 'none',
-      details: { leader: nodeId },
-    });
-    expect(await world.propose(nodeId, 'one')).toBe('1');
-  });
-
   test('a proposal above proposalMaxBytes is rejected, and one at the limit is accepted', async () => {
     const world = await World.running('abc', { proposalMaxBytes: 1_000 });
     for (const { raft } of world.nodes.values()) {

@@ -21,7 +21,6 @@ export const channels: FuzzTarget = {
     const all = new Channels({
       transport,
       addressOf: () => address,
-      warningsMax: 8,
       logger: silentLogger,
       metrics: noMetrics,
     });

@@ -37,6 +37,9 @@ import { Handshakes } from '../remoting/handshakes.ts';
 import { NodeChannel } from '../remoting/node-channel.ts';
 import { CachingCodec } from './caching-codec.ts';
 
+/** How long `leave` waits for the other members to acknowledge. */
+const leaveTimeoutMs = 1_000;
+
 /**
  * Creates the heartbeat membership plugin. A `ClusterManager` uses it by default, so you only need to call
  * it to run the membership on a `pluginHost` of your own.
@@ -181,7 +184,7 @@ export class HeartbeatMembership implements Membership {
 
   leave(): Promise<void> {
     return new Promise((resolve) => {
-      const timer = this.#context.runtime.after(this.#timing.leaveTimeoutMs, () => done());
+      const timer = this.#context.runtime.after(leaveTimeoutMs, () => done());
       const done = (): void => {
         timer.cancel();
         this.#leaveCallbacks.delete(done);

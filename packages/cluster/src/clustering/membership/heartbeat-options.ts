@@ -32,11 +32,6 @@ export interface HeartbeatOptions {
    */
   readonly phiThreshold?: number | undefined;
   /**
-   * The number of heartbeat intervals that the failure detector samples for each peer.
-   * @defaultValue 100
-   */
-  readonly windowMax?: number | undefined;
-  /**
    * The maximum number of members. Nodes beyond it are not admitted. It also limits how many dead or departed
    * members are remembered.
    * @defaultValue 1000
@@ -47,17 +42,10 @@ export interface HeartbeatOptions {
    * @defaultValue 4096
    */
   readonly metadataMaxBytes?: number | undefined;
-  /**
-   * How long `leave` waits for the other members to acknowledge, in milliseconds.
-   * @defaultValue 1000
-   */
-  readonly leaveTimeoutMs?: number | undefined;
 }
 
 /** The heartbeat options with all defaults applied. */
-export interface HeartbeatTiming extends HeartbeatSettings, MessageLimits {
-  readonly leaveTimeoutMs: number;
-}
+export type HeartbeatTiming = HeartbeatSettings & MessageLimits;
 
 type OptionsWithoutDefault = 'heartbeatIntervalMs' | 'suspectTimeoutMs' | 'stallTimeoutMs';
 
@@ -67,11 +55,6 @@ export const heartbeatOptions: OptionTable<HeartbeatOptions, OptionsWithoutDefau
     suspectTimeoutMs: { rule: rules.positive, change: 'node' },
     stallTimeoutMs: { rule: rules.positive, change: 'node' },
     phiThreshold: { rule: rules.positive, default: 8, change: 'node' },
-    windowMax: {
-      rule: rules.limit,
-      default: 100,
-      change: { restart: 'it sets the size of the failure detectors when they are created' },
-    },
     membersMax: {
       rule: rules.limit,
       default: 1_000,
@@ -82,7 +65,6 @@ export const heartbeatOptions: OptionTable<HeartbeatOptions, OptionsWithoutDefau
       default: 4_096,
       change: { restart: 'it limits metadata that other nodes have already sent' },
     },
-    leaveTimeoutMs: { rule: rules.positive, default: 1_000, change: 'node' },
   },
   {
     together: ({ suspectTimeoutMs: suspectMs = 0, stallTimeoutMs: stallMs = Infinity }) => ({

@@ -6,11 +6,13 @@ import type { NodeId } from '@actor/core';
 import { PhiAccrual } from './phi-accrual.ts';
 import { setNewest } from '../../primitives/bounded-map.ts';
 
+/** The number of heartbeat intervals that the failure detector samples for each peer. */
+const windowMax = 100;
+
 export interface LivenessOptions {
   readonly intervalMs: number;
   /** The φ value at or above which a silent peer becomes a suspect. */
   readonly phiThreshold: number;
-  readonly windowMax: number;
 }
 
 interface PeerLiveness {
@@ -177,6 +179,6 @@ export class LivenessTracker {
   }
 
   #createDetector(expectedMs: number, nowMs: number): PhiAccrual {
-    return new PhiAccrual({ expectedMs, windowMax: this.#options.windowMax }, nowMs);
+    return new PhiAccrual({ expectedMs, windowMax }, nowMs);
   }
 }
