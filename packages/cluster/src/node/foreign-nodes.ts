@@ -1,5 +1,6 @@
 // Tracks the nodes that have this cluster's name but another cluster id. They can have no link with this node, so all
 // that the two sides learn is in the refusal of a dial. Each side therefore dials the other for as long as it responds.
+// A member that has restarted without its data and bootstrapped a cluster gives way to the older one that claims it.
 //
 // A refusal carries a claim if the dialing node is or was a member of the refusing cluster. Two clusters can claim each
 // other's nodes, and clocks can't tell which is the older. A claim on a founder can: that node has been in its cluster
@@ -12,31 +13,17 @@ import {
   type ActorError,
   type ConsensusNode,
   formatAddress,
+  type MembershipEvent,
   type NodeAddress,
   type NodeId,
   type Timer,
 } from '@actor/core';
-import type { PeerIdentity } from '@actor/core/plugin';
-import type { CompleteConfig } from '../config/config.ts';
+import type { AddressBook, PeerIdentity } from '@actor/core/plugin';
 import { setNewest } from '../primitives/bounded-map.ts';
+import type { Coordination } from './coordination.ts';
+import type { ForeignNodeListener } from './incarnation-options.ts';
+import { type NodeParts, SeedWatch } from './seed-watch.ts';
 import type { StrayNotice } from './stray-notices.ts';
-
-export interface ForeignNodesOptions {
-  readonly config: () => CompleteConfig;
-  /** Returns when this node's cluster was bootstrapped, in milliseconds since 1970. */
-  readonly foundedMs: () => number | undefined;
-  /** Returns whether this node took part in that bootstrap, and has had its data ever since. */
-  readonly isFounder: () => boolean;
-  /** Returns the foreign nodes that still have a link, because it opened before either side had a cluster. */
-  readonly linkedNodeIds: () => readonly NodeId[];
-  readonly connect: (address: NodeAddress) => Promise<unknown>;
-  /** Returns the node that has last accepted this node's link at the address. */
-  readonly nodeAt: (address: NodeAddress) => NodeId | undefined;
-  /** Called each time that a member of this cluster responds at the address as a node of another. */
-  readonly onStrayMember: (address: NodeAddress) => void;
-  /** Called each time that the node at the address claims this node for a cluster that is proven to be older. */
-  readonly onClaimed: (notice: StrayNotice) => void;
-}
 
 interface Sighting {
   readonly nodeId: NodeId;
@@ -52,8 +39,9 @@ const membersMax = 256;
 /** A node is forgotten once it has been silent for this many `discoveryIntervalMs`, which is a minute by default. */
 const silentIntervalsMax = 12;
 
-export class ForeignNodes {
-  readonly #options: ForeignNodesOptions;
+export class ForeignNodes implements ForeignNodeListener {
+  readonly #node: NodeParts;
+  readonly #seedWatch: SeedWatch;
   /** The foreign nodes, by address. */
   readonly #sightings = new Map<string, Sighting>();
   /** The members of the consensus, including former ones, because a node whose log is in memory leaves when it stops. */
@@ -63,13 +51,16 @@ export class ForeignNodes {
   #timer: Timer | undefined;
   #isStopped = false;
 
-  constructor(options: ForeignNodesOptions) {
-    this.#options = options;
+  constructor(node: NodeParts) {
+    this.#node = node;
+    this.#seedWatch = new SeedWatch(node);
   }
 
   get nodeIds(): readonly NodeId[] {
     const sighted = Array.from(this.#sightings.values(), ({ nodeId }) => nodeId);
-    return [...new Set([...sighted, ...this.#options.linkedNodeIds()])].sort();
+    // A foreign node still has a link if that opened before either side had a cluster.
+    const linked = this.#traits?.foreignNodeIds ?? [];
+    return [...new Set([...sighted, ...linked])].sort();
   }
 
   get warnings(): readonly string[] {
@@ -90,17 +81,12 @@ export class ForeignNodes {
   onDialedBy({ nodeId, address }: PeerIdentity): number | undefined {
     this.#record(nodeId, address);
     // A halted node is still in its stray cluster. Its claim would halt a founder that has got its own disk back.
-    if (this.#strayCluster?.foundedMs === this.#options.foundedMs()) return undefined;
+    if (this.#strayCluster?.foundedMs === this.#traits?.foundedMs) return undefined;
     const sightings = [...this.#sightings.values()].filter((one) => one.nodeId === nodeId);
     const isIn = (members: Members): boolean => sightings.some((one) => this.#isMember(one, members));
     if (this.#strayCluster !== undefined && isIn(this.#strayCluster.members))
       return this.#strayCluster.foundedMs;
-    return isIn(this.#members) ? this.#options.foundedMs() : undefined;
-  }
-
-  /** Records that this node gives up its cluster. */
-  recordStray(foundedMs: number): void {
-    this.#strayCluster = { foundedMs, members: new Map(this.#members) };
+    return isIn(this.#members) ? this.#traits?.foundedMs : undefined;
   }
 
   onDialFailed(address: NodeAddress, { details }: ActorError): void {
@@ -108,22 +94,55 @@ export class ForeignNodes {
     if (reason !== 'foreign-cluster-id') return;
     const name = typeof nodeId === 'string' ? nodeId : formatAddress(address);
     this.#record(name, address);
-    if (this.#isMember({ nodeId: name, address }, this.#members)) this.#options.onStrayMember(address);
-    const foundedMs = this.#options.foundedMs();
+    if (this.#isMember({ nodeId: name, address }, this.#members)) this.#seedWatch.watch(address);
+    const foundedMs = this.#traits?.foundedMs;
     if (typeof claimMs !== 'number' || foundedMs === undefined) return;
-    if (this.#options.isFounder() || foundedMs === claimMs || foundedMs === this.#strayCluster?.foundedMs)
-      this.#options.onClaimed({ foundedMs, address });
+    const isFounder = this.#traits?.isFounder === true;
+    if (isFounder || foundedMs === claimMs || foundedMs === this.#strayCluster?.foundedMs)
+      this.#giveWay({ foundedMs, address }, { tellsMembers: true });
   }
 
-  /** Forgets a node that has joined this cluster. */
-  forget(nodeId: NodeId): void {
-    for (const [key, sighting] of this.#sightings)
-      if (sighting.nodeId === nodeId) this.#sightings.delete(key);
+  /** Handles another member's notice that this cluster is the stray one. */
+  onStrayNotice(notice: StrayNotice): void {
+    if (notice.foundedMs === this.#traits?.foundedMs) this.#giveWay(notice, { tellsMembers: false });
+  }
+
+  onMembershipEvent(event: MembershipEvent): void {
+    if (event.kind === 'member-left' || event.kind === 'member-dead')
+      this.#seedWatch.watchIfSeed(event.member);
+    if (event.kind !== 'member-up') return;
+    // A node that has joined this cluster is not foreign.
+    for (const [key, { nodeId }] of this.#sightings)
+      if (nodeId === event.member.nodeId) this.#sightings.delete(key);
   }
 
   stop(): void {
     this.#isStopped = true;
+    this.#seedWatch.stop();
     this.#timer?.cancel();
+  }
+
+  get #traits(): Coordination['traits'] | undefined {
+    return this.#node.coordination()?.traits;
+  }
+
+  get #addresses(): AddressBook | undefined {
+    return this.#node.incarnation()?.components.host.addresses;
+  }
+
+  /** Gives up this node's cluster for the older one, if it is provisional. */
+  #giveWay(notice: StrayNotice, { tellsMembers }: { readonly tellsMembers: boolean }): void {
+    const { foundedMs, address } = notice;
+    const { config, seeds } = this.#node;
+    const [incarnation, coordination] = [this.#node.incarnation(), this.#node.coordination()];
+    if (incarnation?.hasEnded !== false || this.#isStopped) return;
+    if (coordination?.traits.isProvisional !== true) return;
+    this.#strayCluster = { foundedMs, members: new Map(this.#members) };
+    if (tellsMembers) incarnation.components.strayNotices.send(notice);
+    if (!coordination.giveWayTo(formatAddress(address))) return;
+    // With this address, the node waits for the older cluster instead of bootstrapping again.
+    seeds.addJoined([address]);
+    incarnation.declareDead({ by: config().nodeId, incarnation: incarnation.number });
   }
 
   /**
@@ -133,14 +152,14 @@ export class ForeignNodes {
   #isMember({ nodeId, address }: Pick<Sighting, 'nodeId' | 'address'>, members: Members): boolean {
     const known = members.get(nodeId);
     if (known === undefined) return false;
-    return formatAddress(known) === formatAddress(address) || this.#options.nodeAt(address) === nodeId;
+    return formatAddress(known) === formatAddress(address) || this.#addresses?.nodeAt(address) === nodeId;
   }
 
   #record(nodeId: NodeId, address: NodeAddress): void {
     const key = formatAddress(address);
     const isNew = !this.#sightings.has(key);
     if (isNew && this.#sightings.size >= sightingsMax) return;
-    const { runtime, logger } = this.#options.config();
+    const { runtime, logger } = this.#node.config();
     this.#sightings.set(key, { nodeId, address, seenMs: runtime.monotonicMs() });
     if (!isNew) return;
     logger.warn({ peer: nodeId, address: key }, 'met a node of a second cluster with this name');
@@ -149,19 +168,19 @@ export class ForeignNodes {
 
   #scheduleRound(delayMs: number): void {
     this.#timer?.cancel();
-    if (!this.#isStopped) this.#timer = this.#options.config().runtime.after(delayMs, () => this.#runRound());
+    if (!this.#isStopped) this.#timer = this.#node.config().runtime.after(delayMs, () => this.#runRound());
   }
 
   /** Dials the foreign nodes, and also the members, which may have restarted into the other cluster. */
   #runRound(): void {
-    const { config, connect } = this.#options;
-    const { runtime, discoveryIntervalMs } = config();
+    const { runtime, discoveryIntervalMs } = this.#node.config();
     for (const [key, { seenMs }] of this.#sightings)
       if (runtime.monotonicMs() - seenMs >= silentIntervalsMax * discoveryIntervalMs)
         this.#sightings.delete(key);
     if (this.#sightings.size === 0) return;
     this.#scheduleRound(discoveryIntervalMs);
     const sighted = Array.from(this.#sightings.values(), ({ address }) => address);
+    const connect = async (address: NodeAddress): Promise<unknown> => this.#addresses?.connect(address);
     for (const address of [...sighted, ...this.#members.values()])
       connect(address).then(
         () => this.#sightings.delete(formatAddress(address)),
