@@ -30,7 +30,6 @@ import { buildOwnReport } from './driver/own-report.ts';
 import { PeerReports } from './driver/peer-reports.ts';
 import { controlGroup } from './driver/replica.ts';
 import type { InitialClusterState } from './members/bootstrap-message.ts';
-import { readBootstrapTime } from './members/bootstrap-time.ts';
 import { formatMemberAddress } from './members/member-address.ts';
 import {
   applyOptionChanges,
@@ -47,22 +46,23 @@ interface CallOptionsReader<Options> {
 /** The objects that `start()` creates before the groups are opened. */
 interface StartupComponents {
   readonly disk: Disk;
-  readonly owner: MemberIdResolver;
+  readonly idResolver: MemberIdResolver;
   readonly reports: PeerReports;
-  readonly place: string;
+  readonly memberAddress: string;
 }
 
 export class RaftNode {
   readonly leaderTracker: LeaderTracker;
   options: ResolvedRaftOptions;
   tickTiming: TickTiming;
+  // These are set by `start()`.
   disk: Disk | undefined;
   bootstrapDriver: BootstrapDriver | undefined;
   peerReports: PeerReports | undefined;
+  // These are set once the cluster has been bootstrapped.
+  initialState: InitialClusterState | undefined;
   groupHost: GroupHost | undefined;
   controlGroup: HostedGroup | undefined;
-  clusterId: string | undefined;
-  bootstrapTime: ReturnType<typeof readBootstrapTime> = readBootstrapTime(undefined);
   /** Set once the node has begun to stop. */
   stopPromise: Promise<void> | undefined;
   readonly #context: ConsensusContext;
@@ -111,40 +111,45 @@ export class RaftNode {
       const { storage, peers } = this.options;
       const disk = await Disk.open({ context, storage, signal, onFailure });
       this.disk = disk;
-      const { charter } = disk.identity.founding ?? {};
-      if (charter === undefined) requireBootstrapExpect(this.options, context);
+      const initialState = disk.identity.founding?.charter;
+      if (initialState === undefined) requireBootstrapExpect(this.options, context);
       signal?.throwIfAborted();
       if (this.stopPromise !== undefined) return;
-      const place = formatMemberAddress({ nodeId, address: addresses.own() });
-      const owner = new MemberIdResolver({ disk, context, peers });
+      const memberAddress = formatMemberAddress({ nodeId, address: addresses.own() });
+      const idResolver = new MemberIdResolver({ disk, context, peers });
       const reports = new PeerReports({
         nodeId: this.#context.nodeId,
         runtime,
         logger,
-        own: () => buildOwnReport(disk, owner.memberIdClaim, this.groupHost?.buildGroupReports() ?? []),
+        own: () => buildOwnReport(disk, idResolver.memberIdClaim, this.groupHost?.buildGroupReports() ?? []),
         electionMs: () => 2 * this.tickTiming.electionTimeoutMs,
       });
       this.peerReports = reports;
       const openControlGroup = (chosen: InitialClusterState): Promise<void> =>
-        (this.#controlGroupOpenPromise ??= this.#openControlGroup(chosen, { disk, owner, reports, place }));
+        (this.#controlGroupOpenPromise ??= this.#openControlGroup(chosen, {
+          disk,
+          idResolver,
+          reports,
+          memberAddress,
+        }));
       this.bootstrapDriver = new BootstrapDriver({
         context,
         options: this.options,
         identity: disk.identity,
         reports,
-        place,
+        memberAddress,
         isLeaderless: () => this.controlGroup?.client.leader() === undefined,
-        chosen: (chosen) => void (charter === undefined && openControlGroup(chosen).catch(onFailure)),
+        chosen: (chosen) => void (initialState === undefined && openControlGroup(chosen).catch(onFailure)),
         onReport: (peer, report) => this.groupHost?.checkPeerReport(peer, report),
       });
       this.bootstrapDriver.start();
-      if (charter === undefined) this.leaderTracker.start();
+      if (initialState === undefined) this.leaderTracker.start();
       // Opening the control group has to wait until this node has asked its peers whether its disk is
       // outdated. Their addresses come from discovery, which the cluster runs only after this `start()` has
       // resolved. Awaiting the group here would therefore block the start, so open it in the background.
-      else if (owner.memberIdClaim !== 'running' && context.areCandidatesKnown?.() === false)
-        openControlGroup(charter).catch(onFailure);
-      else await openControlGroup(charter);
+      else if (idResolver.memberIdClaim !== 'running' && context.areCandidatesKnown?.() === false)
+        openControlGroup(initialState).catch(onFailure);
+      else await openControlGroup(initialState);
       signal?.throwIfAborted();
     } catch (error) {
       // A concurrent stop() is already waiting for this start, so calling it again here would deadlock.
@@ -160,14 +165,13 @@ export class RaftNode {
 
   /** Opens the control group, once the cluster's initial state is known. */
   async #openControlGroup(
-    { clusterId, foundedMs, configuration: initialConfiguration }: InitialClusterState,
-    { disk, owner, reports, place }: StartupComponents,
+    initialState: InitialClusterState,
+    { disk, idResolver, reports, memberAddress }: StartupComponents,
   ): Promise<void> {
     const { signal } = this.#stopController;
     if (signal.aborted) return;
-    this.clusterId = clusterId;
-    this.bootstrapTime = readBootstrapTime(foundedMs);
-    await owner.resolveMemberId(reports, signal);
+    this.initialState = initialState;
+    await idResolver.resolveMemberId(reports, signal);
     if (signal.aborted) return;
     const { machine } = this.#context;
     const host = new GroupHost({
@@ -175,8 +179,8 @@ export class RaftNode {
       options: this.options,
       tickTiming: this.tickTiming,
       disk,
-      clusterId,
-      place,
+      clusterId: initialState.clusterId,
+      memberAddress,
       onWatermarks: (watermarks) => this.bootstrapDriver?.shareWatermarks(watermarks),
       reports,
       onFailure: (error) => this.#onFatalError(error),
@@ -185,7 +189,7 @@ export class RaftNode {
     const groupOptions = {
       number: controlGroup,
       machine,
-      configuration: initialConfiguration,
+      configuration: initialState.configuration,
       leaderTracker: this.leaderTracker,
     };
     this.controlGroup = await host.open(groupOptions);

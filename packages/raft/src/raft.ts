@@ -39,6 +39,7 @@ import { discardLog } from './driver/discard-log.ts';
 import { requireReadLevel } from './driver/group-client.ts';
 import { stoppedError } from './driver/leader-tracker.ts';
 import { invalidOptionError, RaftNode } from './raft-node.ts';
+import { readBootstrapTime } from './members/bootstrap-time.ts';
 import { type ResolvedRaftOptions, resolveOptions, type RaftOptions } from './options.ts';
 
 /** The guarantees that Raft provides with any options. */
@@ -155,7 +156,11 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
   async discard(): Promise<void> {
     void this.#node.groupHost?.stopImmediately(stoppedError('unknown'));
     await this.stop();
-    await discardLog(this.#node.options.storage(this.#context), this.#context, this.#node.clusterId ?? '');
+    await discardLog(
+      this.#node.options.storage(this.#context),
+      this.#context,
+      this.#node.initialState?.clusterId ?? '',
+    );
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -223,11 +228,11 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
   }
 
   get clusterId(): string | undefined {
-    return this.#node.clusterId;
+    return this.#node.initialState?.clusterId;
   }
 
   get foundedMs(): number | undefined {
-    return this.#node.bootstrapTime.ms;
+    return readBootstrapTime(this.#node.initialState?.foundedMs).ms;
   }
 
   /**
@@ -235,7 +240,7 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
    * has stored no such time. See {@link Consensus}.
    */
   get foundedUs(): number | undefined {
-    return this.#node.bootstrapTime.us;
+    return readBootstrapTime(this.#node.initialState?.foundedMs).us;
   }
 
   /** Whether a node that knew no other address bootstrapped the cluster. See {@link Consensus}. */
