@@ -3,7 +3,7 @@
 
 import type { Socket } from 'node:net';
 import { type ActorError, formatAddress, type Logger, type NodeAddress, type Runtime } from '@actor/core';
-import { aboutPeer, type Backoff, type Lane, lanes } from '@actor/core/plugin';
+import { aboutPeer, type Backoff, backoffMs, type Lane, lanes } from '@actor/core/plugin';
 import { checkPeer, confirmOutgoing } from './admission.ts';
 import type { CircuitBreaker } from './circuit-breaker.ts';
 import { DialQueue } from './dial-queue.ts';
@@ -13,7 +13,6 @@ import { type Hello, createHello, type LocalNode } from './hello.ts';
 import type { Link } from './link.ts';
 import type { LinkTable } from './link-table.ts';
 import { logOutage, logRecovery } from './outage-log.ts';
-import { retryDelayMs } from './reconnect.ts';
 import { Route } from './route.ts';
 import type { Security } from './security.ts';
 
@@ -313,4 +312,12 @@ export class Dialer {
         "dropped queued frames that exceed the peer's frameMaxBytes",
       );
   }
+}
+
+/**
+ * Returns the delay after `failures` (1 or more) consecutive failures. It has jitter, so that the peers of a failed node
+ * don't all reconnect at once. `random` is in [0, 1).
+ */
+export function retryDelayMs(backoff: Backoff, failures: number, random: number): number {
+  return backoffMs(backoff, failures) * (0.5 + random / 2);
 }

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { nextChunk } from '../src/frame.ts';
 import { headerBytes } from '../src/framing.ts';
 import { LaneQueue, frameOverheadBytes } from '../src/lane-queue.ts';
-import { retryDelayMs } from '../src/reconnect.ts';
+import { retryDelayMs } from '../src/dialer.ts';
 
 test('a queue that holds only empty frames is still bounded', () => {
   const queue = new LaneQueue(10_000);

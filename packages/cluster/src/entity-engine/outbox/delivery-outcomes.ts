@@ -8,7 +8,7 @@ import type { EntityTypeHooks } from '../context/entity-type-hooks.ts';
 import { parseEntityKey } from '../persistence/entity-key.ts';
 import type { EntityState } from '../persistence/entity-state.ts';
 import type { EntityChanges } from './entity-changes.ts';
-import { storeOutcomeInQueue } from './queue-outcome.ts';
+import { type DequeueContext, dequeueFromSource } from './dequeue.ts';
 import type { QueuedDelivery } from './queued-delivery.ts';
 import { attemptsMax, countsAsAttempt, isDue, outageDelayMs, retryDelayMs } from './retry-policy.ts';
 import type { EntityTypeOutbox } from './entity-type-outbox.ts';
@@ -185,3 +185,28 @@ export class DeliveryOutcomes {
 
 export const toActorError = (cause: unknown): ActorError =>
   isActorError(cause) ? cause : new ActorError('ACTOR_REMOTE', messageOf(cause), { cause });
+
+/**
+ * Stores the outcome of a message in its queue instead of in the receiver's state. This is for a receiver whose
+ * events can't be turned into a snapshot: it has no write that could carry the outcome.
+ *
+ * An update of a queue is not fenced, so three steps keep a new owner from applying a message that is reported
+ * as failed:
+ * 1. The message is marked as out of attempts. An owner that reads it afterwards doesn't run its handler.
+ * 2. The store confirms that no other owner has loaded the entity, so none has read the message without the mark.
+ * 3. The message is replaced by its failure report.
+ * @param failure - the reason why the message was not applied, or undefined if it was handled without effect
+ */
+async function storeOutcomeInQueue(
+  context: DequeueContext,
+  { source, message: { receiver, sequence, id } }: QueuedDelivery,
+  failure: string | undefined,
+  confirmOwnership: () => Promise<void>,
+): Promise<void> {
+  if (failure !== undefined)
+    await context
+      .queueOf(source)
+      .update(receiver, [{ kind: 'postpone', sequence, id, attempts: attemptsMax, dueMs: 0 }]);
+  await confirmOwnership();
+  await dequeueFromSource(context, receiver, source, [{ source, sequence, id, failure }]);
+}

@@ -5,7 +5,6 @@ import type { MessageOutcome } from '../outbox/received-messages.ts';
 import { replyOverheadBytes, type StagedChanges } from '../outbox/staged-changes.ts';
 import type { EncodedReply } from '../deduplication/stored-replies.ts';
 import type { ReminderChange } from '../reminders/reminder.ts';
-import { StagedReminders } from '../reminders/staged-reminders.ts';
 
 export interface StagedEvent {
   readonly event: unknown;
@@ -121,5 +120,30 @@ export class WriteContent {
 
   get #bytes(): number {
     return (this.staged?.bytes ?? 0) + this.#eventBytes + this.#replyBytes;
+  }
+}
+
+/**
+ * The reminder changes that wait for a write of the entity's state. Only the changes that still matter are kept: for
+ * each reminder, at most a removal and then a setting.
+ */
+class StagedReminders {
+  readonly #byName = new Map<string | undefined, readonly ReminderChange[]>();
+
+  get changes(): readonly ReminderChange[] {
+    return [...this.#byName.values()].flat();
+  }
+
+  has(name: string | undefined): boolean {
+    return this.#byName.has(name);
+  }
+
+  add(change: ReminderChange): void {
+    // A removal stays, because a recurring reminder that is set without one keeps its schedule.
+    const [first] = change.set === undefined ? [] : (this.#byName.get(change.name) ?? []);
+    this.#byName.set(
+      change.name,
+      first === undefined || first.set !== undefined ? [change] : [first, change],
+    );
   }
 }
