@@ -1,6 +1,7 @@
 // The deduplication keys and replies that a run stores, so that it never accepts a message twice. When space
 // runs out, old replies are evicted first, then expired keys, then old keys, and last the keys of unanswered asks. A
-// run handle marks its own retries, and the run rejects a retry whose key may have been evicted.
+// key that the caller chose then moves to the keys of the run's entity: see runs/archived-keys.ts. A run handle marks
+// its own retries, and the run rejects a retry whose key may have been evicted.
 
 import { serializedByteLength, type Serialized } from './values.ts';
 
@@ -37,6 +38,22 @@ interface ReceiptLog {
 
 const receiptsMax = 1_000;
 const receiptsMaxBytes = 150_000;
+/** Evicting keys costs a snapshot, so many are evicted at once. */
+const evictedAtOnce = 100;
+
+/** Evicts keys if `addReceipt` would otherwise have to, and returns their receipts. */
+export function makeRoomFor(log: ReceiptLog, next: Receipt): readonly Receipt[] {
+  const { receipts } = log;
+  const closedCount = receipts.reduce((sum, { isOpen = false }) => sum + Number(!isOpen), 0);
+  const bytes = receipts.reduce((sum, one) => sum + keyBytes(one), keyBytes(next));
+  if (closedCount < receiptsMax && bytes <= receiptsMaxBytes) return [];
+  const evicted = sortByPriority(receipts)
+    .filter(({ isOpen = false }) => !isOpen)
+    .slice(-evictedAtOnce);
+  recordEviction(log, evicted);
+  receipts.splice(0, Infinity, ...receipts.filter((one) => !evicted.includes(one)));
+  return evicted;
+}
 
 /** Appends a receipt to the list, which is ordered oldest first, and evicts whatever exceeds the limits. */
 export function addReceipt(log: ReceiptLog, receipt: Receipt): void {
@@ -63,17 +80,16 @@ function evictToFit(log: ReceiptLog): readonly Receipt[] {
     freeBytes -= bytes;
     return true;
   };
-  const lastArrivalMs = Math.max(...newestFirst.map(({ atMs = 0 }) => atMs));
-  const hasExpired = ({ untilMs = Infinity }: Receipt): boolean => untilMs <= lastArrivalMs;
-  const expiredLast = newestFirst.toSorted((a, b) => Number(hasExpired(a)) - Number(hasExpired(b)));
+  const sorted = sortByPriority(log.receipts);
   const retained = new Set(
     [true, false]
-      .flatMap((open) => expiredLast.filter(({ isOpen = false }) => isOpen === open).slice(0, receiptsMax))
+      .flatMap((open) => sorted.filter(({ isOpen = false }) => isOpen === open).slice(0, receiptsMax))
       .filter((one) => reserve(keyBytes(one))),
   );
-  for (const one of newestFirst)
-    if (!retained.has(one) && one.atMs !== undefined && !hasExpired(one))
-      log.evictedReceiptMs = Math.max(log.evictedReceiptMs ?? 0, one.atMs);
+  recordEviction(
+    log,
+    newestFirst.filter((one) => !retained.has(one)),
+  );
   return newestFirst
     .filter((one) => retained.has(one))
     .map((one) =>
@@ -84,4 +100,19 @@ function evictToFit(log: ReceiptLog): readonly Receipt[] {
     .reverse();
 }
 
+/** Returns the unexpired receipts and then the expired ones, each newest first. */
+function sortByPriority(receipts: readonly Receipt[]): readonly Receipt[] {
+  const nowMs = lastArrivalMs(receipts);
+  return receipts.toReversed().sort((a, b) => Number(hasExpired(a, nowMs)) - Number(hasExpired(b, nowMs)));
+}
+
+function recordEviction(log: ReceiptLog, evicted: readonly Receipt[]): void {
+  const nowMs = lastArrivalMs(log.receipts);
+  for (const one of evicted)
+    log.evictedReceiptMs = Math.max(log.evictedReceiptMs ?? 0, hasExpired(one, nowMs) ? 0 : (one.atMs ?? 0));
+}
+
+const lastArrivalMs = (receipts: readonly Receipt[]): number =>
+  Math.max(...receipts.map(({ atMs = 0 }) => atMs));
+const hasExpired = ({ untilMs = Infinity }: Receipt, nowMs: number): boolean => untilMs <= nowMs;
 const keyBytes = ({ name, key }: Receipt): number => name.length + key.length;
