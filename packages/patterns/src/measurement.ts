@@ -36,5 +36,7 @@ export function measure({ name, options }: AnyTotal, state: unknown): Measuremen
   };
 }
 
+export const hasAmounts = (amounts: Values = {}): boolean => Object.values(amounts).some(Boolean);
+
 export const isReset = ({ options }: AnyTotal, before: number, after: number): boolean =>
   options.resetOn === 'decrease' ? after < before : after === 0;

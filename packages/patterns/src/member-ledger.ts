@@ -4,7 +4,7 @@
 // The stored form is one from which 4187d223 can continue: the unsent difference is an open share with a new id.
 
 import { type Collection, collection } from '@actor/core';
-import { isReset, type Measurement } from './measurement.ts';
+import { hasAmounts, isReset, type Measurement } from './measurement.ts';
 import type { AnyTotal, Report, Share, Values } from './total.ts';
 
 export interface Ledger extends Measurement {
@@ -16,6 +16,8 @@ export interface Ledger extends Measurement {
   readonly ahead: Readonly<Record<string, number | null>>;
   /** The difference for the next report, or undefined if none is due. */
   readonly unsent?: Values | undefined;
+  /** The time of the oldest reading in `unsent`. */
+  readonly sinceMs?: number | undefined;
   /** The id of the last report to the present group. */
   readonly sentId?: string | undefined;
   /** The shares that 4187d223 has reported. Their groups have copies, which the next report deletes. */
@@ -62,9 +64,9 @@ export const isUpToDate = (ledger: Ledger | undefined, now: Measurement): boolea
 
 /**
  * Adds the change since the last readings to the unsent difference. If the group has changed, the caller reports the
- * earlier ledger to the old one. `isReading` is false for a state that no handler was seen to reach.
+ * earlier ledger to the old one. `readMs` is undefined for a state that no handler was seen to reach.
  */
-export function advance(total: AnyTotal, ledger: Ledger, now: Measurement, isReading: boolean): Ledger {
+export function advance(total: AnyTotal, ledger: Ledger, now: Measurement, readMs?: number): Ledger {
   const kept = ledger.group === now.group ? ledger : { ...ledger, ...blank, former: [] };
   const [unsent, resetSums, ahead] = [{ ...kept.unsent }, { ...ledger.resetSums }, { ...ledger.ahead }];
   for (const [name, reading] of Object.entries(now.readings)) {
@@ -73,7 +75,7 @@ export function advance(total: AnyTotal, ledger: Ledger, now: Measurement, isRea
     const from = isReset(total, last, reading) ? 0 : last;
     if (from !== last) resetSums[name] = (resetSums[name] ?? 0) + last;
     if (counted === null) {
-      if (isReading) ahead[name] = 0;
+      if (readMs !== undefined) ahead[name] = 0;
       continue;
     }
     const excess = reading - from - counted;
@@ -83,7 +85,8 @@ export function advance(total: AnyTotal, ledger: Ledger, now: Measurement, isRea
       throw new RangeError(`${total.name}.${name} has changed by too much to be exact. Use a larger unit.`);
   }
   const readings = { ...ledger.readings, ...now.readings };
-  return { ...kept, ...now, readings, resetSums, ahead, unsent: now.group === '' ? undefined : unsent };
+  const sinceMs = hasAmounts(kept.unsent) ? kept.sinceMs : readMs;
+  return { ...kept, ...now, readings, resetSums, ahead, sinceMs, unsent: now.group ? unsent : undefined };
 }
 
 /** Returns the reports that bring the groups up to date. `current` is undefined if the member leaves. */
@@ -92,7 +95,7 @@ export function reportsOf(
   own: Pick<Share, 'id' | 'isInferred'>,
   current?: Values,
 ): Omit<Report, 'member'>[] {
-  const { group, readings, unsent: amounts = {}, former } = ledger;
+  const { group, readings, unsent: amounts = {}, sinceMs, former } = ledger;
   const repeat = { isSettled: true, isRepeat: true } as const;
   const reports = former.map((share) => ({
     ...repeat,
@@ -100,7 +103,8 @@ export function reportsOf(
     current: share.group === group ? current : undefined,
   }));
   const share = { ...own, group, move: 0, amounts, readings };
-  return group === '' ? reports : [...reports, { share, current, isDifference: true, isSettled: true }];
+  const last = { share, current, sinceMs, isDifference: true, isSettled: true } as const;
+  return group === '' ? reports : [...reports, last];
 }
 
 /**

@@ -6,7 +6,7 @@
 
 import { ask, type Collection, collection, type Entity, type Reminder, tell } from '@actor/core';
 import { type AnyContext, extendEntity } from './extend-entity.ts';
-import { isReset } from './measurement.ts';
+import { hasAmounts, isReset } from './measurement.ts';
 import { Ledgers } from './member-ledger.ts';
 import type { AnyTotal, Report, Values } from './total.ts';
 
@@ -45,7 +45,7 @@ export function differenceOf(
 /** Returns the copy of a share after its report, or undefined if no later report needs one. */
 export function copyAfter(report: Report, copy: ShareCopy | undefined): ShareCopy | undefined {
   const { member, share, current, isSettled, isRepeat } = report;
-  if (isSettled || (!current && !Object.values(share.amounts).some(Boolean))) return undefined;
+  if (isSettled || (!current && !hasAmounts(share.amounts))) return undefined;
   return isRepeat && copy === undefined ? undefined : { member, move: share.move, amounts: share.amounts };
 }
 

@@ -12,8 +12,11 @@ import {
   type Entity,
   message,
 } from '@actor/core';
-import { preparedView, type PrepareView } from '@actor/core/plugin';
+import { preparedView } from '@actor/core/plugin';
+import { deletionsPerWriteMax } from './hosting.ts';
+import { hasAmounts } from './measurement.ts';
 import { copyAfter, differenceOf, type MemberItem, Shares } from './total-conversion.ts';
+import type { HostedRecount } from './total-recount.ts';
 import { type AllGroupMessages, type AnyTotal, namesOf, type Report, type Values } from './total.ts';
 
 /** A sum beyond the safe integers is a bigint, so that it is still exact when it returns to them. */
@@ -42,7 +45,7 @@ const sumsOf = (ctx: Context) => ctx.copy({ current: ctx.state.current, cumulati
 
 export function groupEntity(
   total: AnyTotal,
-  awaitCount: PrepareView,
+  { awaitCount, readDeletedMs }: HostedRecount,
 ): Entity<AllGroupMessages, GroupState, void> {
   function sumOf(state: Sums, name: string): number {
     const sum = state[name in (total.options.cumulative ?? {}) ? 'cumulative' : 'current'][name] ?? 0;
@@ -55,8 +58,10 @@ export function groupEntity(
     Object.fromEntries(namesOf(total.options).map((name) => [name, sumOf(state, name)]));
   return durable(total, {
     state: (): GroupState => ({ current: {}, cumulative: {} }),
+    local: () => ({ deletedMs: -Infinity }),
     views: { totals: preparedView(totals, awaitCount), isSweeping: () => false },
     async onStart(ctx) {
+      ctx.local.deletedMs = (await readDeletedMs(ctx.entityId, ctx.signal)) ?? -Infinity;
       // df220638 ignores the buffer, and has counted later readings instead.
       const { buffer, isDeleted } = ctx.state;
       if (buffer && !isDeepStrictEqual(ctx.copy(buffer.sums), sumsOf(ctx))) ctx.state.buffer = undefined;
@@ -65,11 +70,12 @@ export function groupEntity(
       await applyBuffer(ctx, total);
     },
     on: {
-      reportShare(ctx, report) {
-        const { state } = ctx;
+      reportShare(ctx, { sentMs = Infinity, sinceMs = Infinity, ...report }) {
+        const { state, local } = ctx;
+        if (sentMs <= local.deletedMs) return;
+        if (sinceMs <= local.deletedMs) report.share = { ...report.share, amounts: {} };
         // A deleted group stays deleted, unless it gets a member or new amounts.
-        const isNew =
-          !report.isRepeat && (report.current || Object.values(report.share.amounts).some(Boolean));
+        const isNew = !report.isRepeat && (report.current || hasAmounts(report.share.amounts));
         if (!isNew && !state.buffer && !Object.keys({ ...state.current, ...state.cumulative }).length) return;
         if (state.buffer === undefined) ctx.after(0, message('applyBuffer'));
         state.buffer ??= { reports: [], sums: sumsOf(ctx) };
@@ -104,7 +110,13 @@ export function groupEntity(
         setMember(ctx, memberKeyOf(member), last, hasLeft ? undefined : { current, cumulative });
       },
       finishRecount() {},
-      sweep() {},
+      async sweep(ctx, { after }) {
+        // Only 4187d223 needs the copy of a settled share, which has no member.
+        const { items, hasMore } = await ctx.collection(Shares).range({ after, limit: deletionsPerWriteMax });
+        for (const { key, value } of items)
+          if (value.member === undefined) store(ctx, Shares, key, undefined);
+        if (hasMore) ctx.after(0, message('sweep', { after: items.at(-1)?.key }));
+      },
     },
   });
 }

@@ -1,28 +1,34 @@
-// Hosts the singleton that recounts a total. Nothing tells a node that its code has changed. So the singleton makes a
-// pass when it starts, and whenever the cluster's nodes have changed.
+// Hosts the singleton that recounts a total, and stores the tombstones of its deleted groups. It makes a pass when it
+// starts, and whenever the cluster's nodes have changed.
 //
-// Reads are rejected until a pass has counted all of the total's sums, and from the first difference that a pass finds.
+// A node rejects reads until a pass has counted its code, or has covered the present nodes. Functions can change under
+// the same `appVersion`, so all nodes also reject reads from the first difference that a pass finds.
 
-import type { ClusterManager } from '@actor/cluster';
-import { ActorError, ask, durable, protocol, tell } from '@actor/core';
-import { messageOf, pause, type PrepareView } from '@actor/core/plugin';
+import type { ClusterManager, StoredEntity } from '@actor/cluster';
+import { ActorError, ask, type AskOptions, collection, durable, protocol, tell } from '@actor/core';
+import { pause, type PrepareView, retry } from '@actor/core/plugin';
 import type { HostOptions } from './hosting.ts';
-import { Recount } from './recount-pass.ts';
+import { type Code, isTransient, Recount } from './recount-pass.ts';
+import { memberKeyOf } from './total-group.ts';
 import { type AnyTotal, namesOf } from './total.ts';
 
-/** How long a read waits for a recount, and for the first pass after a start, so that a small total is never late. */
-const [readWaitMs, firstPassWaitMs] = [3_000, 1_000];
+const [readWaitMs, readPollMs] = [3_000, 100];
 /** How long a node relies on the singleton's last reply that the total can be read. */
 const countedKeepMs = 1_000;
 /** It exceeds the deadline of a member's `onStart`, so that a member that hangs fails instead of blocking the pass. */
 const callTimeoutMs = 90_000;
-const [readPollMs, nodesPollMs] = [100, 10_000];
+
+/** The time of each group's last deletion, under a hash of its id. */
+const Tombstones = collection<number>('deleted-groups');
 
 export interface HostedRecount {
+  readonly ownCode: () => Code;
   readonly warnings: () => readonly string[];
   readonly reportFailure: (member: string, why: string) => void;
   /** Resolves once the total can be read. A watch waits for that, and a single read soon rejects. */
   readonly awaitCount: PrepareView;
+  readonly markDeleted: (group: string, call?: AskOptions) => Promise<void>;
+  readonly readDeletedMs: (group: string, signal: AbortSignal) => Promise<number | undefined>;
 }
 
 export function hostRecount(
@@ -31,54 +37,64 @@ export function hostRecount(
   memberType: string,
   options: HostOptions,
 ): HostedRecount {
-  const [{ runtime }, ownNames] = [cluster.system, namesOf(total.options)];
+  const { runtime } = cluster.system;
+  let code: Code | undefined;
+  const ownCode = () =>
+    (code ??= { names: namesOf(total.options), version: cluster.inspect().appVersion ?? '' });
   /** Set while the singleton runs on this node. */
   let status: Recount | undefined;
-  let [holdsReadsUntilMs, countedUntilMs] = [Infinity, -Infinity];
+  let countedUntilMs = -Infinity;
   const Singleton = protocol(`${total.name}-recount`, {
-    isCounted: ask<readonly string[], boolean>(),
-    setCounted: ask<readonly string[], true>(),
+    isReadable: ask<Code, boolean>(),
+    setCounted: ask<Code, true>(),
+    markDeleted: ask<string>(),
     failed: tell<{ member: string; why: string }>(),
   });
   const recount = durable(Singleton, {
-    state: () => ({ counted: [] as readonly string[] }),
+    state: (): Code => ({ names: [], version: '' }),
     onStart: (ctx) =>
       ctx.afterCommit(async () => {
-        const { self, stopping: signal } = ctx;
-        const [call, { setCounted }] = [{ signal, timeoutMs: callTimeoutMs }, self.ask];
-        const own = (status = new Recount({ cluster, total, memberType, call, setCounted }));
-        holdsReadsUntilMs = runtime.monotonicMs() + firstPassWaitMs;
-        for (let checked = ''; !signal.aborted; await pause(runtime, nodesPollMs, signal)) {
-          const nodes = cluster.members().map(({ nodeId, incarnation }) => `${nodeId} ${incarnation}`);
-          await own.check(String(nodes.sort()) !== checked).then(
-            () => ([checked, holdsReadsUntilMs] = [String(nodes), -Infinity]),
-            (error: unknown) => (own.stall = messageOf(error)),
-          );
-        }
-        if (status === own) status = undefined;
+        const [call, { setCounted }] = [{ signal: ctx.stopping, timeoutMs: callTimeoutMs }, ctx.self.ask];
+        const started = (status = new Recount({ cluster, total, memberType, call, ownCode, setCounted }));
+        await started.run();
+        if (status === started) status = undefined;
       }),
     on: {
-      isCounted: ({ state }, names) =>
-        status?.awaitsDeploy === true ||
-        (runtime.monotonicMs() >= holdsReadsUntilMs && names.every((name) => state.counted.includes(name))),
-      setCounted({ state }, names) {
-        if (String(state.counted) !== String(names)) state.counted = names;
+      isReadable: ({ state }, reader) => status?.isReadable(state, reader) ?? false,
+      setCounted({ state }, { names, version }) {
+        if (String(state.names) !== String(names)) Object.assign(state, { names });
+        if (state.version !== version) Object.assign(state, { version });
         return true as const;
       },
+      markDeleted: (ctx, key) => ctx.collection(Tombstones).put(key, ctx.now()),
       failed: (_, { member, why }) => status?.addFailure(member, why),
     },
   });
-  const singleton = cluster.singleton(recount, { ...options, name: 'main', hooks: { library: 'helper' } });
+  const readStored = async (stored: StoredEntity | undefined, key: string) =>
+    stored?.getItem(Tombstones, key);
+  const hooks = { library: 'helper', readStored } as const;
+  const singleton = cluster.singleton(recount, { ...options, name: 'main', hooks });
   return {
+    ownCode,
     warnings: () => [...(status?.warnings() ?? [])],
     reportFailure: (member, why) => void singleton.tell.failed({ member, why }),
+    // The pause gives each change after the deletion a later time.
+    markDeleted: (group, call) =>
+      singleton.ask.markDeleted(memberKeyOf(group), call).then(() => pause(runtime, 1)),
+    readDeletedMs: (group, signal) =>
+      retry(() => cluster.readStored(`${Singleton.name}.main`, 'main', memberKeyOf(group), { signal }), {
+        runtime,
+        signal,
+        shouldRetry: isTransient,
+        delayMs: () => readPollMs,
+      }),
     async awaitCount(_, { isWatch, signal }) {
       for (const startMs = runtime.monotonicMs(); runtime.monotonicMs() >= countedUntilMs;) {
         signal.throwIfAborted();
         const isLate = runtime.monotonicMs() >= startMs + readWaitMs;
         const why = `The total "${total.name}" is being recounted. Retry later.`;
         if (isLate && !isWatch) throw new ActorError('ACTOR_STORAGE_UNAVAILABLE', why, { outcome: 'none' });
-        if (await singleton.ask.isCounted(ownNames, { timeoutMs: readWaitMs }).catch(() => false))
+        if (await singleton.ask.isReadable(ownCode(), { timeoutMs: readWaitMs }).catch(() => false))
           countedUntilMs = runtime.monotonicMs() + countedKeepMs;
         else await pause(runtime, isLate ? readWaitMs : readPollMs, signal);
       }

@@ -127,6 +127,9 @@ export interface Report {
   readonly isSettled?: true;
   /** Set if the share's amounts have been reported before. */
   readonly isRepeat?: true;
+  /** When the report was sent, and the time of the oldest reading in its amounts. Absent if that is unknown. */
+  readonly sentMs?: number;
+  readonly sinceMs?: number | undefined;
 }
 
 /** The report of df220638. `cumulative` has the member's readings, and `baseline` those with which it has joined. */
@@ -138,14 +141,14 @@ type Readings = Record<'current' | 'cumulative', Values> & {
 /** The key of a member's item in its group, and the id of its last share. */
 type Listed = { readonly key: string; readonly shareId: string | undefined };
 
-/** The last three belong to a recount of 4187d223, and have no effect. */
+/** The last two belong to a recount of 4187d223, and have no effect. */
 export type AllGroupMessages = GroupMessages<string> & {
   reportShare: TellSpec<Report>;
   applyBuffer: TellSpec<void>;
   dropMember: AskSpec<Listed, void>;
   report: TellSpec<Readings>;
+  sweep: TellSpec<{ readonly after?: string | undefined }>;
   finishRecount: AskSpec<void, void>;
-  sweep: TellSpec<unknown>;
   isSweeping: ViewSpec<void, boolean, object, false>;
 };
 
@@ -190,7 +193,7 @@ export function total<M extends Messages, S, A, C extends string = never, U exte
     dropMember: ask<Listed>(),
     report: tell<Readings>(),
     finishRecount: ask(),
-    sweep: tell<unknown>(),
+    sweep: tell<{ after?: string | undefined }>(),
     isSweeping: view<void, boolean>(),
   });
   return { ...Group, options: read };

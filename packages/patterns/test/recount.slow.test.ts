@@ -1,6 +1,6 @@
 import { defineApp } from '@actor/cluster';
 import { live } from '@actor/core';
-import { testCluster } from '@actor/testkit';
+import { sleepOn, testCluster } from '@actor/testkit';
 import { expect, test } from 'vitest';
 import { manyEntities } from '../src/index.ts';
 import { withSlowWrites } from './faults.ts';
@@ -55,3 +55,45 @@ test('a total follows a change of its functions, and a restart without one activ
     expect(await sim.app.view('a').get()).toEqual({ count: 0, amps: 0, wh: 100 });
     expect(await sim.app.view('b').get()).toEqual({ count: 1, amps: 12, wh: 0 });
   }));
+
+test('a function that has changed for only the last member rejects reads until that one is counted', () =>
+  testCluster({ host: hostWith(), standalone: true }, async (sim) => {
+    for (const id of [...idsOf(20), 'z'])
+      await sim.app.meters.get(id).ask.change({ tenant: id === 'z' ? 'b' : 'a', amps: id === 'z' ? 9 : 1 });
+    await sim.sleep(62_000);
+    const capped = hostWith({ current: { amps: ({ amps }) => Math.min(amps, 5) } });
+    const { app } = await sim.deploy((cluster, createStore) =>
+      capped(cluster, (context) => {
+        const store = createStore(context);
+        async function load(...given: Parameters<typeof store.load>) {
+          if (given[0] === 'device/z') await sleepOn(cluster, 4_500);
+          return store.load(...given);
+        }
+        return { ...store, load };
+      }),
+    );
+    await expect(app.view('b').get()).rejects.toThrow(/being recounted/);
+    await sim.sleep(30_000);
+    expect(await app.view('b').get()).toEqual({ count: 1, amps: 5, wh: 0 });
+  }));
+
+test.each([
+  ['was stored', 62_000],
+  ['had no report yet', 0],
+])('a deleted group that %s gets no usage from before its deletion', (_, waitMs) =>
+  testCluster({ host: hostWith(), standalone: true }, async (sim) => {
+    const { meters, view } = sim.app;
+    const record = (id: string, wh: number) => meters.get(id).ask.record({ tenant: 'a', wh });
+    await record('leaves', 1_000);
+    await sim.sleep(waitMs);
+    await view('a').get();
+    await Promise.all([record('leaves', 100), record('stays', 20)]);
+    await meters.totals.usage.delete('a');
+    await meters.delete('leaves');
+    await sim.drainOutbox();
+    expect(await meters.totals.usage.exists('a')).toBe(false);
+    await record('new', 3);
+    await sim.sleep(62_000);
+    expect(await view('a').get()).toEqual({ count: 2, amps: 0, wh: 3 });
+  }),
+);

@@ -263,17 +263,18 @@ class RestoreModel {
     this.#restores.push(() => expect(restore(this.#sim.app.cluster)).rejects.toThrow(/never rewinds/));
   }
 
-  /** Erases a tenant as the guide says: its meters go first, and its total once their reports have arrived. */
+  /** Deletes a group at once, while its meters leave it or stay, and their reports are on their way. */
   async #deleteGroup(tenant: string): Promise<void> {
     for (const id of ids) {
-      if ((await this.#meter(id).read(undefined, call)).tenant === tenant)
+      if ((await this.#bank(id)).tenant === tenant && this.#random.chance(0.5))
         await this.#meter(id).change({ tenant: '' }, call);
-      await this.#bank(id);
       await this.#meter(id).setTruth({ own: {} }, call);
     }
-    await this.#sim.drainOutbox();
-    await this.#sim.app.meters.totals.usage.delete(tenant, call);
+    const { meters } = this.#sim.app;
+    await meters.totals.usage.delete(tenant, call);
     this.#banked.delete(tenant);
+    // A meter that has stayed counts again from its next report.
+    for (const id of ids) await reliable(meters.get(id).as(meters.protocol)).ask.recount(undefined, call);
   }
 
   async #correct(tenant: string, wh: number): Promise<void> {

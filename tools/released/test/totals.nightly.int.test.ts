@@ -73,7 +73,7 @@ test.each(seeds({ first: 1, count: 20 }))(
       }
       if (round === 11) {
         const { lines } = await simulation.settle(app.node.exportPage({ type: 'usage' }));
-        expect(lines.filter((line) => /"shares".*"member"/.test(line))).toEqual([]);
+        expect(lines.filter((line) => line.includes('"shares"'))).toEqual([]);
       }
       await simulation.settle(app.node.stop());
     }
