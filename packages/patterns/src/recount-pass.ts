@@ -13,6 +13,8 @@ import type { AnyTotal } from './total.ts';
 
 /** Identifies the code of a total: the names of its sums, and the `appVersion`, or `''` if that is unknown. */
 export type Code = { readonly names: readonly string[]; readonly version: string };
+/** The code that the last pass has counted, and the nodes at its start. */
+export type Counted = Code & { readonly nodes: readonly string[] };
 export type MemberQuery = Code & { readonly total: string };
 /** `stamp` is set if the ledger differs from the state, and changes with each write of the ledger. */
 type MemberCheck = Record<'version' | 'group', string> &
@@ -24,8 +26,6 @@ type GroupPage = { items: readonly GroupItem[]; hasMore?: boolean; hasCopies?: b
 const [membersPerPage, groupsPerPage, itemsPerPage, failuresMax] = [100, 10, 20, 100];
 /** Limits a pass to about 600 entities a second, for as long as no read waits for it. */
 const pausePerEntityMs = 1.5;
-/** How long reads wait for the first pass whatever their version, so that a small total is never late. */
-const firstPassWaitMs = 1_000;
 const [retryMaxMs, nodesPollMs, stallMs, attemptsPerAsk] = [1_000, 10_000, 60_000, 30];
 
 const hasNames = (code: Code, { names }: Code): boolean => names.every((name) => code.names.includes(name));
@@ -66,7 +66,7 @@ interface Scope {
   readonly memberType: string;
   readonly call: { readonly signal: AbortSignal; readonly timeoutMs: number };
   readonly ownCode: () => Code;
-  readonly setCounted: (counted: Code) => Promise<unknown>;
+  readonly setCounted: (counted: Partial<Counted>) => Promise<unknown>;
 }
 
 export const isTransient = (error: unknown): error is ActorError =>
@@ -74,7 +74,6 @@ export const isTransient = (error: unknown): error is ActorError =>
 
 export class Recount {
   readonly #scope: Scope;
-  readonly #holdsReadsUntilMs: number;
   /** The members that can't be counted, with the reason. If there are more, a pass follows once these are fixed. */
   readonly #failures = new Map<string, string>();
   #hasMoreFailures = false;
@@ -91,16 +90,16 @@ export class Recount {
 
   constructor(scope: Scope) {
     this.#scope = scope;
-    this.#holdsReadsUntilMs = scope.cluster.system.runtime.monotonicMs() + firstPassWaitMs;
   }
 
-  /** Decides whether a node with the code `reader` may read the total, given the code that was last counted. */
-  isReadable(counted: Code, reader: Code): boolean {
+  /** Decides whether a node with the code `reader` may read the total. */
+  isReadable(counted: Counted, reader: Code): boolean {
+    const nodes = this.#nodes();
     if (this.#awaitsDeploy) return true;
-    if (this.#checkedNodes === this.#nodes()) return hasNames(counted, reader);
-    const isHeld = this.#scope.cluster.system.runtime.monotonicMs() < this.#holdsReadsUntilMs;
-    if (!isHeld && reader.version !== '' && reader.version === counted.version && hasNames(counted, reader))
-      return true;
+    if (this.#checkedNodes === String(nodes)) return hasNames(counted, reader);
+    // If all nodes have restarted, an import or other code may have changed the members in between.
+    const isSame = reader.version !== '' && reader.version === counted.version && hasNames(counted, reader);
+    if (isSame && nodes.some((one) => counted.nodes.includes(one))) return true;
     this.#hurry.abort();
     return false;
   }
@@ -118,17 +117,17 @@ export class Recount {
     const { total, memberType, ownCode, setCounted } = this.#scope;
     await Promise.all([...this.#failures.keys()].map((id) => this.#recountMember(id, false)));
     const nodes = this.#nodes();
-    if (nodes === this.#checkedNodes && !(this.#hasMoreFailures && this.#failures.size === 0)) return;
+    if (String(nodes) === this.#checkedNodes && !(this.#hasMoreFailures && this.#failures.size === 0)) return;
     [this.#hasMoreFailures, this.#rejecting, this.#version] = [false, undefined, ownCode().version];
     await this.#forEach(memberType, membersPerPage, (id) => this.#recountMember(id, true));
     // A group that can't be read rejects its own reads, and must not hold back the others.
     await this.#forEach(total.name, groupsPerPage, (id) => this.#recountGroup(id).catch(() => {}));
-    await this.#retry(() => setCounted({ ...ownCode(), version: this.#version }));
-    this.#checkedNodes = nodes;
+    await this.#retry(() => setCounted({ ...ownCode(), version: this.#version, nodes }));
+    this.#checkedNodes = String(nodes);
   }
 
-  #nodes(): string {
-    return String(this.#scope.cluster.members().map(({ nodeId, incarnation }) => `${nodeId} ${incarnation}`));
+  #nodes(): readonly string[] {
+    return this.#scope.cluster.members().map(({ nodeId, incarnation }) => `${nodeId} ${incarnation}`);
   }
 
   addFailure(member: string, why: string): void {
@@ -168,7 +167,7 @@ export class Recount {
       // The state and the ledger are not read together, so a write between the reads looks like a difference.
       if (stamp !== undefined && (await this.#readMember(id)).stamp !== stamp) return undefined;
       if (stamp !== undefined && isInPass)
-        await (this.#rejecting ??= this.#retry(() => setCounted({ names: [], version: '' })));
+        await (this.#rejecting ??= this.#retry(() => setCounted({ names: [] })));
       // A report that is due is sent at once, because code without the total may have cancelled its reminder.
       if (stamp === undefined && (!isDue || asks > 0)) {
         const item = sentId && (await this.#readGroup(group, { key: memberKeyOf(id) })).items[0]?.value;

@@ -1,14 +1,14 @@
 // Hosts the singleton that recounts a total, and stores the tombstones of its deleted groups. It makes a pass when it
 // starts, and whenever the cluster's nodes have changed.
 //
-// A node rejects reads until a pass has counted its code, or has covered the present nodes. Functions can change under
-// the same `appVersion`, so all nodes also reject reads from the first difference that a pass finds.
+// Reads wait for that pass, unless an earlier one has counted the same `appVersion` on a node that still runs. Functions
+// can change under the same version, so reads also wait from the first difference that a pass finds.
 
 import type { ClusterManager, StoredEntity } from '@actor/cluster';
 import { ActorError, ask, type AskOptions, collection, durable, protocol, tell } from '@actor/core';
 import { pause, type PrepareView, retry } from '@actor/core/plugin';
 import type { HostOptions } from './hosting.ts';
-import { type Code, isTransient, Recount } from './recount-pass.ts';
+import { type Code, type Counted, isTransient, Recount } from './recount-pass.ts';
 import { memberKeyOf } from './total-group.ts';
 import { type AnyTotal, namesOf } from './total.ts';
 
@@ -46,12 +46,12 @@ export function hostRecount(
   let countedUntilMs = -Infinity;
   const Singleton = protocol(`${total.name}-recount`, {
     isReadable: ask<Code, boolean>(),
-    setCounted: ask<Code, true>(),
+    setCounted: ask<Partial<Counted>, true>(),
     markDeleted: ask<string>(),
     failed: tell<{ member: string; why: string }>(),
   });
   const recount = durable(Singleton, {
-    state: (): Code => ({ names: [], version: '' }),
+    state: (): Counted => ({ names: [], version: '', nodes: [] }),
     onStart: (ctx) =>
       ctx.afterCommit(async () => {
         const [call, { setCounted }] = [{ signal: ctx.stopping, timeoutMs: callTimeoutMs }, ctx.self.ask];
@@ -61,9 +61,8 @@ export function hostRecount(
       }),
     on: {
       isReadable: ({ state }, reader) => status?.isReadable(state, reader) ?? false,
-      setCounted({ state }, { names, version }) {
-        if (String(state.names) !== String(names)) Object.assign(state, { names });
-        if (state.version !== version) Object.assign(state, { version });
+      setCounted(ctx, counted) {
+        ctx.state = { ...ctx.state, ...counted };
         return true as const;
       },
       markDeleted: (ctx, key) => ctx.collection(Tombstones).put(key, ctx.now()),

@@ -56,25 +56,44 @@ test('a total follows a change of its functions, and a restart without one activ
     expect(await sim.app.view('b').get()).toEqual({ count: 1, amps: 12, wh: 0 });
   }));
 
-test('a function that has changed for only the last member rejects reads until that one is counted', () =>
-  testCluster({ host: hostWith(), standalone: true }, async (sim) => {
-    for (const id of [...idsOf(20), 'z'])
-      await sim.app.meters.get(id).ask.change({ tenant: id === 'z' ? 'b' : 'a', amps: id === 'z' ? 9 : 1 });
+/** Delays each read of the meter "z", which a recount reaches last. */
+const withSlowMeter =
+  (host: ReturnType<typeof hostWith>): typeof host =>
+  (cluster, createStore) =>
+    host(cluster, (context) => {
+      const store = createStore(context);
+      async function load(...given: Parameters<typeof store.load>) {
+        if (given[0] === 'device/z') await sleepOn(cluster, 4_500);
+        return store.load(...given);
+      }
+      return { ...store, load };
+    });
+
+test.each([
+  ['a rolling deploy', { nodes: 3 }, '2'],
+  ['a restart under the same version', { standalone: true }, '1'],
+])('after %s, a function that has changed for one member rejects reads', (_, size, appVersion) =>
+  testCluster({ host: hostWith(), ...size }, async (sim) => {
+    for (const id of [...idsOf(3), 'z'])
+      await sim.app.meters.get(id).ask.change({ tenant: 'a', amps: id === 'z' ? 9 : 1 });
     await sim.sleep(62_000);
     const capped = hostWith({ current: { amps: ({ amps }) => Math.min(amps, 5) } });
-    const { app } = await sim.deploy((cluster, createStore) =>
-      capped(cluster, (context) => {
-        const store = createStore(context);
-        async function load(...given: Parameters<typeof store.load>) {
-          if (given[0] === 'device/z') await sleepOn(cluster, 4_500);
-          return store.load(...given);
-        }
-        return { ...store, load };
-      }),
-    );
-    await expect(app.view('b').get()).rejects.toThrow(/being recounted/);
-    await sim.sleep(30_000);
-    expect(await app.view('b').get()).toEqual({ count: 1, amps: 5, wh: 0 });
+    const { app } = await sim.deploy(withSlowMeter(capped), { appVersion });
+    await expect(app.view('a').get()).rejects.toThrow(/being recounted/);
+    await sim.sleep(60_000);
+    expect(await app.view('a').get()).toEqual({ count: 4, amps: 8, wh: 0 });
+  }),
+);
+
+test('a total stays readable while it is recounted after the crash of a node', () =>
+  testCluster({ host: withSlowMeter(hostWith()), nodes: 3 }, async (sim) => {
+    await sim.app.meters.get('z').ask.change({ tenant: 'a' }, { timeoutMs: 60_000 });
+    await sim.sleep(62_000);
+    await sim.crash('node-2');
+    for (let left = 20; left > 0; left--) {
+      expect(await sim.app.view('a').get()).toEqual({ count: 1, amps: 0, wh: 0 });
+      await sim.sleep(1_000);
+    }
   }));
 
 test.each([
