@@ -1,6 +1,7 @@
 // The audit log of the admin endpoint: what each user did, and which requests were rejected. Its lines are
 // written at every log level. They contain names and ids, but never a token, a payload or a setting's value.
 
+import { createHash } from 'node:crypto';
 import type { PartContext } from '@actor/cluster';
 import type { Logger, Runtime, Timer } from '@actor/core';
 
@@ -30,6 +31,9 @@ const rejectionLinesMax = 10;
 const rejectionWindowMs = 60_000;
 /** How long the further requests of an export or import are not logged, unless they fail. */
 const repeatWindowMs = 60_000;
+/** How long a user's repeats of one read are not logged. An open page repeats its reads every few seconds. */
+const readWindowMs = 600_000;
+const recentReadsMax = 1_000;
 const fieldMaxChars = 1_024;
 
 export class AuditLog {
@@ -40,6 +44,8 @@ export class AuditLog {
   #windowTimer: Timer | undefined;
   #isClosed = false;
   #lastLogged = { key: '', untilMs: 0 };
+  /** When each recent read was logged, by a digest of its user and its request. The oldest comes first. */
+  readonly #recentReads = new Map<string, number>();
 
   constructor({ logger, runtime }: Pick<PartContext, 'logger' | 'runtime'>) {
     this.#logger = logger.child({ audit: true });
@@ -55,6 +61,19 @@ export class AuditLog {
     const nowMs = this.#runtime.monotonicMs();
     if (key === this.#lastLogged.key && nowMs < this.#lastLogged.untilMs) return true;
     this.#lastLogged = { key, untilMs: nowMs + repeatWindowMs };
+    return false;
+  }
+
+  /** Returns true if the user's identical read was logged recently. Otherwise, the caller must log this one. */
+  isRepeatedRead(subject: string, request: object): boolean {
+    const key = createHash('sha256')
+      .update(JSON.stringify([subject, request]))
+      .digest('base64');
+    const nowMs = this.#runtime.monotonicMs();
+    if (nowMs < (this.#recentReads.get(key) ?? -Infinity) + readWindowMs) return true;
+    this.#recentReads.delete(key);
+    const [oldest = ''] = this.#recentReads.set(key, nowMs).keys();
+    if (this.#recentReads.size > recentReadsMax) this.#recentReads.delete(oldest);
     return false;
   }
 

@@ -7,7 +7,7 @@ import type { IncomingMessage } from 'node:http';
 import type { ClusterManager, ConsoleQuestions } from '@actor/cluster';
 import { isActorError } from '@actor/core';
 import type { AdminRight, AdminUser } from './access.ts';
-import type { AuditFields, RequestAudit } from './audit-log.ts';
+import type { AuditFields, AuditLog, RequestAudit } from './audit-log.ts';
 import { type AdminResponse, jsonResponse, textResponse } from './response.ts';
 import { readJsonBody } from './json-body.ts';
 
@@ -55,6 +55,7 @@ export interface ConsoleRequest {
   readonly request: IncomingMessage;
   readonly user: AdminUser;
   readonly audit: RequestAudit;
+  readonly auditLog: AuditLog;
   readonly isDevelopment: boolean;
   /** The ids (`once` fields) of the most recent requests that the endpoint has accepted, oldest first. */
   readonly seenRequestIds: Set<string>;
@@ -68,7 +69,7 @@ export async function handleConsoleRequest(
   name: RequestName,
   context: ConsoleRequest,
 ): Promise<AdminResponse> {
-  const { request, audit, isDevelopment, seenRequestIds } = context;
+  const { request, user, audit, auditLog, isDevelopment, seenRequestIds } = context;
   // Require the JSON content type to prevent cross-site request forgery. Browsers send it cross-site only
   // after a CORS preflight, which this endpoint never approves.
   if (request.headers['content-type']?.split(';')[0]?.trim().toLowerCase() !== 'application/json')
@@ -88,7 +89,8 @@ export async function handleConsoleRequest(
   if (permission === 'see' || isDevelopment) return ask();
   audit.add({ console: name, ...pickAuditLogFields(name, question) });
   if (permission === 'call') return audit.track(`an operator is ${action}`, ask);
-  audit.record('an operator is reading entity data');
+  if (!auditLog.isRepeatedRead(user.subject, [name, question]))
+    audit.record('an operator is reading entity data');
   return ask();
 }
 

@@ -35,3 +35,13 @@ test('closing the log writes the count of omitted lines once', async () => {
   await simulation.advance(60_000);
   expect(lines.slice(10)).toEqual([{ reason: 'invalid credentials', omitted: 990 }, wrongToken]);
 });
+
+test('a read that keeps being repeated is logged again after ten minutes', async () => {
+  const { log, simulation } = floodedLog();
+  const logged = [];
+  for (let minute = 0; minute <= 20; minute += 1) {
+    if (!log.isRepeatedRead('bob', { id: '7' })) logged.push(minute);
+    await simulation.advance(60_000);
+  }
+  expect(logged).toEqual([0, 10, 20]);
+});

@@ -84,3 +84,15 @@ test('a call is logged with its outcome, and a repeated request is not logged as
     { ...request, status: 200, code: 'ACTOR_REMOTE' },
   ]);
 });
+
+test('a page that repeats a read is logged once for each user and request', async () => {
+  const { post, lines } = await startQuietNode();
+  for (const user of ['bob', 'ann', 'bob'])
+    for (const id of ['7', '8', '7']) await post('entity', { id }, bearer(user));
+  expect(lines).toMatchObject([
+    { subject: 'bob', entity: '7' },
+    { subject: 'bob', entity: '8' },
+    { subject: 'ann', entity: '7' },
+    { subject: 'ann', entity: '8' },
+  ]);
+});

@@ -56,6 +56,12 @@ describe('arguments', () => {
 describe('status', () => {
   test.each<[string, Scenario, number, string]>([
     ['a healthy cluster', healthy, 0, 'No problems found.'],
+    [
+      'runs that are not counted',
+      (seconds) => ({ ...healthy(seconds), workflows: [{ kind: 'sale', runs: {} }] }),
+      0,
+      'Some checks have no result.',
+    ],
     ['a lost node', lostNode, 1, '✖ node-2 was lost 14 seconds ago'],
     ['a partition', partition, 1, '✖ The cluster has no leader: writes are blocked'],
     [

@@ -13,7 +13,7 @@ import { startBankNode } from './bank.int.ts';
 import { hasChromium, launch } from './chromium.int.ts';
 import { expectReadable } from './readable.int.ts';
 import { authenticate, key, startShopNode } from './shop.int.ts';
-import { lostNode, partition } from './snapshots.ts';
+import { healthy, lostNode, partition } from './snapshots.ts';
 
 let browser: Browser;
 beforeAll(async () => {
@@ -69,7 +69,7 @@ async function startSales(count: number, access: Parameters<typeof startShopNode
   await Promise.all(Array.from({ length: count }, (_, at) => sales.get(`s${at}`).start()));
   const countIn = (state: 'stuck' | 'cancelled') => sales.count({ where: { state } });
   await expect.poll(() => countIn('stuck'), patiently).toBe(count);
-  return { url, sales, script, countIn };
+  return { url, cluster, sales, script, countIn };
 }
 
 /** Starts a node with the user `u7`. */
@@ -132,6 +132,23 @@ describe.runIf(hasChromium)('bulk actions', () => {
     expect((await sales.get('s0').status()).state).toBe('stuck');
     await see('stuck 1', '#view');
     expect(await page.getByRole('checkbox').count()).toBe(1);
+  });
+
+  test('runs of two workflows with the same id are selected separately', async () => {
+    const { url, cluster } = await startSales(1);
+    const refund = workflow(protocol('refund', { run: ask() }), (run) =>
+      run.step('repay', () => Promise.reject(new Error('The bank is down')), { retry: { max: 0 } }),
+    );
+    const refunds = workflows(cluster, refund, storage());
+    await refunds.get('s0').start();
+    await expect.poll(() => refunds.count({ where: { state: 'stuck' } }), patiently).toBe(1);
+    const { page, press, see } = await open(url, '#/failed');
+    await see('2 stuck runs.');
+    for (const checkbox of await page.getByRole('checkbox').all()) await checkbox.check();
+    await press('Retry 2 selected');
+    await expect
+      .poll(() => page.locator('.confirm li').allInnerTexts())
+      .toEqual(['Run refund/s0', 'Run sale/s0']);
   });
 
   test('an action goes on in another view, reports a cut network, and can be completed', async () => {
@@ -378,6 +395,39 @@ describe.runIf(hasChromium)('access and outages', () => {
     await see('secret pen');
   });
 
+  test('the Overview neither reports all clear nor resolves stuck runs while their count is unknown', async () => {
+    const { url } = await startShopNode('dev');
+    const { page, see } = await open(url, '#/');
+    let [seconds, runs] = [0, { stuck: 2 } as object];
+    await page.route('**/cluster.json', (route) =>
+      route.fulfill({ json: { ...healthy((seconds += 2)), workflows: [{ kind: 'sale', runs }] } }),
+    );
+    await see('2 runs of sale are stuck', '#findings');
+    runs = {};
+    await see('Some checks have no result');
+    expect(await page.locator('#news').textContent()).toBe('The number of stuck runs of sale is unknown');
+    expect(await page.title()).toMatch(/^\? /);
+    await see('Some runs are not counted');
+  });
+
+  test('a list of failed work with a gap says so, also in a confirmation, until the gap closes', async () => {
+    const { url } = await startBankNode(['rent']);
+    const { page, press, follow, see } = await open(url, '#/', 'ann');
+    let gaps = ['Node b did not reply.'];
+    await page.route('**/console/findWork', async (route) => {
+      const found = (await (await route.fetch()).json()) as object;
+      await route.fulfill({ json: { ...found, gaps } });
+    });
+    await follow('Failed work');
+    await see('1 dead letter.');
+    await press('Retry all');
+    await see('This list may be incomplete. Node b did not reply.', '.confirm');
+    await press('Back');
+    await see('This list may be incomplete.');
+    gaps = [];
+    await page.getByText('This list may be incomplete.').waitFor({ state: 'detached' });
+  });
+
   test('the Overview says what to do about lost nodes', async () => {
     const { url } = await startShopNode('dev');
     const { page, see } = await open(url, '#/');
@@ -403,7 +453,16 @@ describe.runIf(hasChromium)('access and outages', () => {
     await two.start();
     const { page, see } = await open(first.url ?? '', '#/');
     await see('2 of 2 nodes responding');
+    // A node often loses contact with the others before it stops.
+    const missing = [{ nodeId: 'two', kind: 'silent' }];
+    await page.route('**/cluster.json', async (route) => {
+      const { nodes, ...snapshot } = await one.inspectAll();
+      const own = nodes.filter(({ nodeId }) => nodeId === 'one');
+      await route.fulfill({ json: { ...snapshot, nodes: own, missing } });
+    });
+    await see('1 of 2 nodes responding');
     await first.stop();
+    await page.unrouteAll({ behavior: 'wait' });
     await see(`two: ${second.url}`, '#alarm');
     await expectPicture(page, 'own-node-down');
   });

@@ -41,6 +41,44 @@ test('a search covers the store of every node, and fails while one of them is si
   await expect(simulation.settle(countWork(a, 'eve'))).rejects.toThrow('Node c');
 });
 
+test('a list of failed work that allows gaps names a silent node, and has the work of the others', async () => {
+  const world = new World();
+  const { simulation } = world;
+  const nodes = (await world.of('abc')) as [ClusterManager, ClusterManager, ClusterManager];
+  const [a] = nodes;
+  const alarm = durable(protocol('alarm', { set: ask(), ring: tell() }), {
+    on: {
+      set: (ctx) => ctx.remind('ring', { afterMs: 1 }, message('ring')),
+      ring: () => Promise.reject(new Error('The bell is broken')),
+    },
+  });
+  for (const node of nodes)
+    node.entities(alarm, { store: memoryStateStore(), stateLoss: 'accepted', shards: 9 });
+  nodes[2].entities(desk, { store: memoryStateStore(), stateLoss: 'accepted', shards: 1 });
+  await simulation.advance(5_000);
+  for (let id = 0; id < 12; id += 1)
+    await simulation.settle(a.entities(alarm.protocol).get(`${id}`).ask.set());
+  await simulation.advance(120_000);
+  const list = async (allowsGaps: boolean) => {
+    const found = { count: 0, gaps: [] as string[] };
+    let after: string | undefined;
+    do {
+      const page = await a.askConsole('findWork', { isFailed: true, allowsGaps, timeoutMs: 1, after });
+      found.count += page.items.length;
+      found.gaps.push(...(page.gaps ?? []));
+      after = page.next;
+    } while (after !== undefined);
+    return found;
+  };
+  expect(await simulation.settle(list(true))).toEqual({ count: 12, gaps: [] });
+  simulation.kill('c');
+  const [partial, strict] = await simulation.settle(Promise.all([list(true), list(false).catch(String)]));
+  expect(strict).toContain('Node c');
+  expect(partial.gaps).toEqual(['Node c is unavailable, so the work that only it can list is unknown.']);
+  expect(partial.count).toBeGreaterThan(0);
+  expect(partial.count).toBeLessThan(12);
+});
+
 test.each([
   ['ada', 'eve'],
   ['eve', 'ada'],

@@ -2,6 +2,7 @@
 // components.
 
 import { membersPanel } from '../page/cluster-panels.ts';
+import { inconclusiveVerdict, isAllClear } from '../page/finding.ts';
 import type { ClusterReport } from '../page/report.ts';
 import { componentsPanel } from '../page/components-panel.ts';
 import { exitCode } from './shell.ts';
@@ -18,7 +19,8 @@ export function formatHeading({ snapshot }: ClusterReport, format: OutputFormat)
 
 export function formatProblemLines(report: ClusterReport, format: OutputFormat): readonly string[] {
   const lines = formatFindingLines(report.findings, format);
-  return isHealthy(report) ? [colourize('No problems found.', 'fine', format), ...lines] : lines;
+  if (isAllClear(report.findings)) return [colourize('No problems found.', 'fine', format), ...lines];
+  return isHealthy(report) ? [`${inconclusiveVerdict}.`, ...lines] : lines;
 }
 
 export function formatStatus(

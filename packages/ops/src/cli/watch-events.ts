@@ -20,7 +20,7 @@ export function diffReports(now: ClusterReport, before?: ClusterReport): readonl
   return [
     ...(before === undefined ? [] : [...membershipChanges(now, before), ...leaderChanges(now, before)]),
     ...now.findings
-      .filter(({ key }) => !previousFindings.has(key))
+      .filter(({ key, level }) => previousFindings.get(key)?.level !== level)
       .map(({ level, text, advice }) => ({
         level,
         text: advice === undefined ? text : `${text}. ${advice}`,

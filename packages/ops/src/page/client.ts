@@ -2,9 +2,9 @@
 // imports are bundled by `script.ts`.
 
 import { createElement, setAttribute, setText } from './elements.ts';
-import type { PanelId } from './finding.ts';
+import { isAllClear, type PanelId } from './finding.ts';
 import { FindingsView } from './findings-view.ts';
-import { listOtherConsoles } from './other-consoles.ts';
+import { listOtherConsoles, type OtherConsole } from './other-consoles.ts';
 import { buildReport, type ClusterReport } from './report.ts';
 import type { Panel } from './panel.ts';
 import { PanelView } from './panel-view.ts';
@@ -57,6 +57,7 @@ class ConsoleApp {
     jobs: requireElement('jobs'),
   });
   #report: ClusterReport | undefined;
+  #otherConsoles: readonly OtherConsole[] = [];
   /** The time of the last response, or of the page load if there has been no response yet. */
   #lastResponseAt = new Date();
   #isOffline = false;
@@ -146,6 +147,7 @@ class ConsoleApp {
   #showSnapshot(snapshot: Snapshot): void {
     const { clusterName = 'Cluster', by = 'this node' } = snapshot;
     this.#report = buildReport(snapshot, this.#report);
+    this.#otherConsoles = listOtherConsoles(snapshot, this.#otherConsoles);
     this.#lastResponseAt = new Date();
     this.#offlineBanner.hidden = true;
     setAttribute(document.body, 'class', undefined);
@@ -162,7 +164,8 @@ class ConsoleApp {
     setText(this.#statusLine, `reported by ${by} at ${this.#lastResponseAt.toLocaleTimeString()}`);
     const problemCount = findings.filter(({ level }) => level !== 'note').length;
     this.#viewRouter.update(snapshot, problemCount);
-    document.title = `${problemCount === 0 ? '✓' : `✖ ${problemCount}`} ${clusterName}`;
+    const sign = problemCount > 0 ? `✖ ${problemCount}` : isAllClear(findings) ? '✓' : '?';
+    document.title = `${sign} ${clusterName}`;
   }
 
   #showPanel(panel: Panel, column: Element | undefined): void {
@@ -183,7 +186,7 @@ class ConsoleApp {
     const staleMessage = `The data below is from ${this.#lastResponseAt.toLocaleTimeString()} or earlier.`;
     const hasData = this.#report !== undefined && this.#tokenForm.hidden;
     setText(requireElement('outage'), hasData ? `${outageMessage} ${staleMessage}` : outageMessage);
-    if (!this.#isOffline) this.#showOtherConsoles(hasData ? this.#report?.snapshot : undefined);
+    if (!this.#isOffline) this.#showOtherConsoles(hasData ? this.#otherConsoles : []);
     this.#offlineBanner.hidden = false;
     setAttribute(document.body, 'class', 'old');
     if (this.#report !== undefined) this.#findingsView.markStale();
@@ -192,8 +195,8 @@ class ConsoleApp {
     document.title = `? ${this.#report?.snapshot.clusterName ?? host}`;
   }
 
-  #showOtherConsoles(snapshot: Snapshot = {}): void {
-    const entries = listOtherConsoles(snapshot)
+  #showOtherConsoles(consoles: readonly OtherConsole[]): void {
+    const entries = consoles
       .slice(0, otherConsolesMax)
       .map(({ nodeId, url, onlyOn }) =>
         createElement(

@@ -26,6 +26,8 @@ export interface Finding {
   readonly advice?: string | undefined;
   /** Whether the text already says how long the problem has lasted. */
   readonly includesDuration?: boolean | undefined;
+  /** Whether this note says that a check has no result, so that a problem may have been missed. */
+  readonly isInconclusive?: boolean | undefined;
   /** The console panel that shows the details of this problem. */
   readonly panel: PanelId;
   /** A link to a view with more details than the panel. */
@@ -42,6 +44,12 @@ export interface Finding {
       }
     | undefined;
 }
+
+/** Returns true if every check has a result, and none has found a problem. */
+export const isAllClear = (findings: readonly Finding[]): boolean =>
+  findings.every(({ level, isInconclusive }) => level === 'note' && isInconclusive !== true);
+
+export const inconclusiveVerdict = 'Some checks have no result';
 
 /** The icon for each level, so that colour is not the only indicator. */
 export const severityIcons: Readonly<Record<Severity, string>> = { broken: '✖', warning: '▲', note: '●' };

@@ -1,7 +1,7 @@
 // Renders the list of problems at the top of the console.
 
 import { reconcileChildren, createElement, setAttribute, setText } from './elements.ts';
-import { type Severity, type PanelId, severityIcons } from './finding.ts';
+import { inconclusiveVerdict, isAllClear, type Severity, type PanelId, severityIcons } from './finding.ts';
 import { setLinkedText } from './linked-text.ts';
 import type { TrackedFinding } from './report.ts';
 import { formatDuration, pluralize } from './format.ts';
@@ -53,7 +53,7 @@ export class FindingsView {
   readonly #list: Element;
   readonly #liveRegion: Element;
   #findingViews: ReadonlyMap<string, FindingView> = new Map();
-  #announcedFindings: ReadonlyMap<string, string> | undefined;
+  #announcedFindings: ReadonlyMap<string, TrackedFinding> | undefined;
 
   /**
    * Creates the view from existing page elements.
@@ -67,13 +67,11 @@ export class FindingsView {
 
   show(findings: readonly TrackedFinding[], titles: ReadonlyMap<PanelId, string>): void {
     const notes = findings.filter(({ level }) => level === 'note').length;
-    const isHealthy = notes === findings.length;
-    const problems = pluralize(findings.length - notes, 'problem');
-    setText(
-      this.#title,
-      isHealthy ? 'No problems found' : notes > 0 ? `${problems} and ${pluralize(notes, 'note')}` : problems,
-    );
-    setAttribute(this.#title, 'class', isHealthy ? 'fine' : undefined);
+    const [isClear, problems] = [isAllClear(findings), pluralize(findings.length - notes, 'problem')];
+    const counts = notes > 0 ? `${problems} and ${pluralize(notes, 'note')}` : problems;
+    const verdict = isClear ? 'No problems found' : notes === findings.length ? inconclusiveVerdict : counts;
+    setText(this.#title, verdict);
+    setAttribute(this.#title, 'class', isClear ? 'fine' : undefined);
     this.#findingViews = new Map(
       findings.map(({ key }) => [key, this.#findingViews.get(key) ?? new FindingView()]),
     );
@@ -86,7 +84,7 @@ export class FindingsView {
     );
     // If the list item that had the keyboard focus was removed, move the focus to the heading above the list.
     if (hadFocus && !this.#list.contains(document.activeElement)) this.#title.focus();
-    this.#announceChanges(new Map(findings.map(({ key, text }) => [key, text])));
+    this.#announceChanges(new Map(findings.map((finding) => [finding.key, finding])));
   }
 
   /** Marks the findings as stale, because the node has stopped responding. */
@@ -101,13 +99,15 @@ export class FindingsView {
    * Announces new and resolved findings to screen readers. A finding whose numbers merely changed is not
    * announced again.
    */
-  #announceChanges(now: ReadonlyMap<string, string>): void {
+  #announceChanges(now: ReadonlyMap<string, TrackedFinding>): void {
     const before = this.#announcedFindings;
     this.#announcedFindings = now;
-    const added = [...now].filter(([key]) => before?.has(key) !== true).map(([, text]) => text);
-    const resolved = [...(before ?? [])]
-      .filter(([key]) => !now.has(key))
-      .map(([, text]) => `Resolved: ${text}`);
+    const added = [...now.values()]
+      .filter(({ key, level }) => before?.get(key)?.level !== level)
+      .map(({ text }) => text);
+    const resolved = [...(before?.values() ?? [])]
+      .filter(({ key }) => !now.has(key))
+      .map(({ text }) => `Resolved: ${text}`);
     const liveRegion = [...added, ...resolved].join('. ');
     if (liveRegion !== '') setText(this.#liveRegion, liveRegion);
     else if (before === undefined) setText(this.#liveRegion, 'No problems found');

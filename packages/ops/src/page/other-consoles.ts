@@ -2,7 +2,7 @@
 
 import type { Snapshot } from './snapshot.ts';
 
-interface OtherConsole {
+export interface OtherConsole {
   readonly nodeId: string;
   readonly url: string;
   /** The machine on which the URL works, if it is a loopback address of another machine. */
@@ -11,8 +11,12 @@ interface OtherConsole {
 
 const loopbackPattern = /^(localhost|127(\.\d+){3}|\[::1\])$/;
 
-export function listOtherConsoles({ nodes = [], by }: Snapshot): readonly OtherConsole[] {
-  return nodes.flatMap(({ nodeId, address = '', parts = [] }) => {
+/** @param known - The previous result. A missing node keeps its entry, because the fault may be this node's. */
+export function listOtherConsoles(
+  { nodes = [], missing = [], by }: Snapshot,
+  known: readonly OtherConsole[],
+): readonly OtherConsole[] {
+  const reported = nodes.flatMap(({ nodeId, address = '', parts = [] }) => {
     const given = parts.find(({ name }) => name === 'admin endpoint')?.details?.['url'];
     const [, boundHost, port] = /^http:\/\/([\w.:[\]-]+):(\d+)$/.exec(String(given)) ?? [];
     if (nodeId === by || boundHost === undefined) return [];
@@ -21,4 +25,5 @@ export function listOtherConsoles({ nodes = [], by }: Snapshot): readonly OtherC
     const onlyOn = loopbackPattern.test(host) && !loopbackPattern.test(nodeHost) ? nodeHost : undefined;
     return { nodeId, url: `http://${host}:${port}`, onlyOn };
   });
+  return [...reported, ...known.filter(({ nodeId }) => missing.some((node) => node.nodeId === nodeId))];
 }

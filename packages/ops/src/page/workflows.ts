@@ -23,11 +23,14 @@ export function workflowPanel({ workflows = [] }: Snapshot): Panel {
       unfinishedStates.map((state) => (state === 'scheduled' ? 0 : (runs[state] ?? 0))),
     ),
   );
+  const isCounted = workflows.every(({ runs }) =>
+    unfinishedStates.every((state) => runs[state] !== undefined),
+  );
+  const total = isCounted ? pluralize(unfinishedCount, 'unfinished run') : 'Some runs are not counted';
   return {
     id: 'workflows',
     title: 'Workflows',
-    summary:
-      workflows.length === 0 ? 'No node hosts workflows' : pluralize(unfinishedCount, 'unfinished run'),
+    summary: workflows.length === 0 ? 'No node hosts workflows' : total,
     columns: [textColumn('Workflow'), ...unfinishedStates.map((state) => numberColumn(capitalize(state)))],
     rows: sortBySeverity(
       workflows.map(({ kind, runs }) => ({
@@ -41,22 +44,33 @@ export function workflowPanel({ workflows = [] }: Snapshot): Panel {
   };
 }
 
+/** An unknown count has the same key as a known one, because the stuck runs are not resolved when it fails. */
 export function workflowFindings({ workflows = [] }: Snapshot): readonly Finding[] {
-  const findings = workflows.flatMap(({ kind, runs: { stuck = 0 } }): Finding[] =>
-    stuck === 0
-      ? []
-      : [
-          {
-            key: `stuck:${kind}`,
-            level: 'warning',
-            panel: 'workflows',
-            text: `${pluralize(stuck, 'run')} of ${kind} ${stuck === 1 ? 'is' : 'are'} stuck`,
-            advice: 'A stuck run makes no progress until you retry or cancel it.',
-            more: { href: linkTo({ view: 'workflows', kind }), title: 'Stuck runs' },
-          },
-        ],
-  );
-  return limitFindings(findings, 'workflow', 'have stuck runs');
+  const stuckFindings: Finding[] = [];
+  const unknownFindings: Finding[] = [];
+  for (const {
+    kind,
+    runs: { stuck },
+  } of workflows) {
+    const more = { href: linkTo({ view: 'workflows', kind, state: 'stuck' }), title: 'Stuck runs' };
+    const finding = { key: `stuck:${kind}`, panel: 'workflows', more } as const;
+    if (stuck === undefined)
+      unknownFindings.push({
+        ...finding,
+        level: 'note',
+        isInconclusive: true,
+        text: `The number of stuck runs of ${kind} is unknown`,
+        advice: 'The store has not returned a count.',
+      });
+    else if (stuck > 0)
+      stuckFindings.push({
+        ...finding,
+        level: 'warning',
+        text: `${pluralize(stuck, 'run')} of ${kind} ${stuck === 1 ? 'is' : 'are'} stuck`,
+        advice: 'A stuck run makes no progress until you retry or cancel it.',
+      });
+  }
+  return [...limitFindings(stuckFindings, 'workflow', 'have stuck runs'), ...unknownFindings];
 }
 
 /** Names the state in a run's status. A cancelled run keeps running, or gets stuck, while it undoes its steps. */

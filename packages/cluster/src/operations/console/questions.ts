@@ -169,6 +169,8 @@ export interface ConsoleQuestions {
     readonly question: WorkRequest;
     readonly answer: {
       readonly items: readonly (PendingWork | Pick<PendingWork, 'kind' | 'type'>)[];
+      /** With `allowsGaps`, a sentence for each node or store that this page has skipped. */
+      readonly gaps?: readonly string[] | undefined;
       readonly next?: string | undefined;
     };
   };

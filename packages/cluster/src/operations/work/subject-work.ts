@@ -1,8 +1,9 @@
 // Finds a subject's work or the failed work in the whole cluster, and erases the former, one bounded page at a time. All progress is in the cursor, so
 // the functions of the cluster and the commands of the CLI only loop over pages.
 //
-// A search never ends early: every member must reply, and every known entity type must have a host. A pass is one run
-// through all scans. Work can move behind a pass, so an erasure ends only after two passes in a row have found nothing.
+// A search never ends early: every member must reply, and every known entity type must have a host. Only a list of
+// failed work may name its gaps instead. A pass is one run through all scans.
+// Work can move behind a pass, so an erasure ends only after two passes in a row have found nothing.
 
 import { ActorError, isActorError, type Member, type NodeId, type Runtime } from '@actor/core';
 import { subjectOptions } from '@actor/core/internal';
@@ -37,8 +38,15 @@ export interface WorkRequest extends Omit<WorkOptions, 'signal'> {
   readonly type?: string | undefined;
   /** Lists only the dead letters among the failed work. */
   readonly onlyDeadLetters?: boolean | undefined;
+  /** Makes a list of failed work skip the nodes and stores that don't reply, and report them in `gaps`. */
+  readonly allowsGaps?: boolean | undefined;
   /** The `next` field of the previous page. */
   readonly after?: string | undefined;
+}
+
+interface SearchPage extends WorkPage {
+  /** A sentence for each node or store that this page has skipped. */
+  readonly gaps?: readonly string[] | undefined;
 }
 
 export interface SubjectWorkOptions extends NodeWorkOptions {
@@ -58,6 +66,8 @@ interface Cursor {
   pass: number;
   /** The latest pass that has found work, or 0. */
   foundInPass: number;
+  /** The nodes that a list with gaps has skipped, so that its later pages don't wait for them again. */
+  skipped?: readonly NodeId[] | undefined;
 }
 
 const workOptions: OptionTable<WorkOptions, 'signal'> = new OptionTable({
@@ -80,6 +90,9 @@ const passesMax = 12;
 const passBackoff = { minMs: 50, maxMs: 10_000 };
 const stoppingCodes: readonly string[] = ['ACTOR_NODE_STOPPED', 'ACTOR_NODE_NOT_STARTED', 'ACTOR_TERMINATED'];
 
+const isTransient = (error: unknown): boolean =>
+  isActorError(error) && (error.retryable || stoppingCodes.includes(error.code));
+
 export class SubjectWork {
   readonly #options: SubjectWorkOptions;
   readonly #local: NodeWork;
@@ -101,7 +114,14 @@ export class SubjectWork {
     } while (after !== undefined);
   }
 
-  async page(request: WorkRequest, erases: boolean): Promise<WorkPage> {
+  async page(request: WorkRequest, erases: boolean): Promise<SearchPage> {
+    const gaps = request.allowsGaps === true && request.isFailed === true && !erases ? [] : undefined;
+    const page = await this.#readPage(request, erases, gaps);
+    return gaps === undefined ? page : { ...page, gaps };
+  }
+
+  /** @param gaps - If it is given, it receives what doesn't reply, and the search goes on without that. */
+  async #readPage(request: WorkRequest, erases: boolean, gaps: string[] | undefined): Promise<WorkPage> {
     const { runtime, incarnation } = this.#options;
     const { subject } = subjectOptions.read({ subject: request.subject });
     // A missing subject must not select the work that has none.
@@ -117,7 +137,10 @@ export class SubjectWork {
     const pageEndMs = runtime.monotonicMs() + pageMaxMs;
     let progressMs = runtime.monotonicMs();
     try {
-      for (const { key, nodeId, stage, name } of planScans(await this.#collectOffers(), exceptTypes, type)) {
+      const offers = await this.#collectOffers(cursor, gaps);
+      // A skipped node may be the only host of a type.
+      const unhosted = cursor.skipped && gaps && [...offers.values()].flatMap((one) => one.otherTypes);
+      for (const { key, nodeId, stage, name } of planScans(offers, unhosted ?? exceptTypes, type)) {
         if (key < cursor.key || (isFailed && request.onlyDeadLetters === true && stage !== 'messages'))
           continue;
         if (key > cursor.key) Object.assign(cursor, { key, after: undefined });
@@ -131,7 +154,7 @@ export class SubjectWork {
             after: cursor.after,
             timeoutMs: callTimeoutMs,
           };
-          const page = (await this.#ask(nodeId, 'workScan', scan, scanTimeoutMs)) as WorkPage;
+          const page = await this.#scan(nodeId, scan, gaps);
           items.push(...page.items.filter((item) => (type ?? item.type) === item.type));
           if (page.items.length > 0) cursor.foundInPass = cursor.pass;
           // The space sorts between this key and the next.
@@ -148,9 +171,8 @@ export class SubjectWork {
     } catch (error) {
       // This throws if this node has stopped, which no retry can outlast.
       incarnation();
-      const isTransient = isActorError(error) && (error.retryable || stoppingCodes.includes(error.code));
       cursor.failedMs += runtime.monotonicMs() - progressMs + retryDelayMs;
-      if (!isTransient || cursor.failedMs > timeoutMs) throw error;
+      if (!isTransient(error) || cursor.failedMs > timeoutMs) throw error;
       // The failed scan may have erased something.
       cursor.foundInPass = cursor.pass;
       await pause(runtime, retryDelayMs);
@@ -175,7 +197,7 @@ export class SubjectWork {
   }
 
   /** Asks every member, this node first, because only a node itself knows which stores it has. */
-  async #collectOffers(): Promise<ReadonlyMap<NodeId, NodeOffer>> {
+  async #collectOffers(cursor: Cursor, gaps: string[] | undefined): Promise<ReadonlyMap<NodeId, NodeOffer>> {
     const { nodeId: self, incarnation } = this.#options;
     const nodeIds = new Set([
       self,
@@ -185,15 +207,33 @@ export class SubjectWork {
         .toSorted(),
     ]);
     const offers = [...nodeIds].map(async (nodeId) => {
-      const offer = await this.#ask(nodeId, 'workOffer', {}, offerTimeoutMs).catch((cause: unknown) => {
+      if (gaps !== undefined && cursor.skipped?.includes(nodeId) === true) return [];
+      try {
+        return [[nodeId, (await this.#ask(nodeId, 'workOffer', {}, offerTimeoutMs)) as NodeOffer] as const];
+      } catch (cause) {
         // The request has no arguments, so only a node that doesn't know it finds it invalid.
-        if (!isActorError(cause, 'ACTOR_CONFIG_INVALID')) throw cause;
-        const why = `Node ${nodeId} runs the previous release, which can't search for work. Finish the deploy, and try again.`;
-        throw new ActorError('ACTOR_PROTOCOL_MISMATCH', why, { cause });
-      });
-      return [nodeId, offer as NodeOffer] as const;
+        if (isActorError(cause, 'ACTOR_CONFIG_INVALID')) {
+          const why = `Node ${nodeId} runs the previous release, which can't search for work. Finish the deploy, and try again.`;
+          throw new ActorError('ACTOR_PROTOCOL_MISMATCH', why, { cause });
+        }
+        if (gaps === undefined || nodeId === self || !isTransient(cause)) throw cause;
+        gaps.push(`Node ${nodeId} is unavailable, so the work that only it can list is unknown.`);
+        cursor.skipped = [...(cursor.skipped ?? []), nodeId];
+        return [];
+      }
     });
-    return new Map(await Promise.all(offers));
+    return new Map((await Promise.all(offers)).flat());
+  }
+
+  async #scan(nodeId: NodeId, scan: ScanRequest, gaps: string[] | undefined): Promise<WorkPage> {
+    try {
+      return (await this.#ask(nodeId, 'workScan', scan, scanTimeoutMs)) as WorkPage;
+    } catch (error) {
+      if (gaps === undefined || !isTransient(error)) throw error;
+      const work = scan.stage === 'messages' ? 'dead letters in the store' : scan.stage;
+      gaps.push(`Some ${work} of "${scan.name}" are unknown (${(error as ActorError).code}).`);
+      return { items: [] };
+    }
   }
 
   #ask(nodeId: NodeId, name: string, question: object, timeoutMs: number): Promise<unknown> {
@@ -209,7 +249,8 @@ function parseCursor(text: string | undefined): Cursor {
   try {
     const cursor = JSON.parse(text) as Cursor;
     const numbers = [cursor.failedMs, cursor.pass, cursor.foundInPass];
-    if (typeof cursor.key === 'string' && numbers.every(Number.isFinite)) return cursor;
+    const hasList = Array.isArray(cursor.skipped ?? []);
+    if (typeof cursor.key === 'string' && numbers.every(Number.isFinite) && hasList) return cursor;
   } catch {
     // The error below covers this case too.
   }

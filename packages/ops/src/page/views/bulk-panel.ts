@@ -3,7 +3,7 @@
 
 import type { PendingWork } from '@actor/cluster';
 import { createElement } from '../elements.ts';
-import type { WorkAction } from '../failed-work.ts';
+import { type WorkAction, workIdOf } from '../failed-work.ts';
 import { capitalize, formatCount } from '../format.ts';
 import { renderFoldedList } from './fold.ts';
 import type { BulkJobs } from './bulk-jobs.ts';
@@ -63,7 +63,7 @@ export class BulkPanel {
   /** Returns a checkbox for each item of the page, and deselects the items that are no longer on it. */
   createCheckboxes(items: readonly PendingWork[]): readonly HTMLElement[] {
     const keyOf = (item: PendingWork): string =>
-      JSON.stringify([item.kind, nameWork(item), item.failure?.key]);
+      JSON.stringify([workIdOf(item), item.kind, item.failure?.store, item.failure?.key]);
     const keys = new Set(items.map(keyOf));
     for (const key of this.#selected.keys()) if (!keys.has(key)) this.#select(key, undefined);
     return items.map((item) => {

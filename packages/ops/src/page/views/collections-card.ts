@@ -40,7 +40,7 @@ export function collectionsCard(session: ConsoleSession, entity: ConsoleEntity):
         rows?.length === 0 && mutedText('No items.'),
       ];
     },
-    ({ names }) => names.length === 0,
+    { isEmpty: ({ names }) => names.length === 0 },
   );
   return card;
 }

@@ -22,7 +22,7 @@ type FoundItem = ConsoleQuestions['findWork']['answer']['items'][number];
 
 const listedItemsMax = 10_000;
 const itemsPerPage = 20;
-/** How long a search retries while a node is silent. */
+/** How long a search retries while an entity type has no host. */
 const searchTimeoutMs = 5_000;
 
 const kindTitles = ['Reminders', 'Dead letters', 'Queued inputs', 'Stuck runs'];
@@ -83,83 +83,87 @@ interface WorkList {
 
 function createWorkCard(session: ConsoleSession, jobs: BulkJobs, list: WorkList): HTMLElement {
   const { defaultScope, isOfEntity = false } = list;
-  let shown: readonly PendingWork[] | undefined;
+  let shown: { readonly items: readonly PendingWork[]; readonly gaps: readonly string[] } | undefined;
   const panel = new BulkPanel(jobs, {
     actions: ['retry', 'discard'],
     defaultScope,
     async plan(name, selected) {
-      const items = selected.length > 0 ? selected : shown;
+      const items = selected.length > 0 ? selected : shown?.items;
       if (items === undefined) throw new RequestError('Wait until the list has loaded.');
       const effects = discardEffects.filter((_, at) => items.some(({ kind }) => kind === failedKinds[at]));
       const confirmation = items.length > 1 ? { label: `Type "${name}" to confirm`, text: name } : undefined;
-      const notes = name === 'discard' ? effects.map((text) => createBox('p', '', text)) : [];
+      const notes = [
+        selected.length === 0 && renderGaps(shown?.gaps ?? []),
+        ...(name === 'discard' ? effects.map((text) => createBox('p', '', text)) : []),
+      ];
       return { items, subject: describeWork(items), notes, confirmation };
     },
   });
   const load = async (start = 0) => {
-    const { items: found, next } = await findAll(session, list, () => card.element.isConnected);
+    const { items: found, gaps, isTransient } = await findAll(session, list, () => card.element.isConnected);
     const items = found.filter((item) => 'id' in item);
     const from = start < items.length ? start : 0;
     const page = items.slice(from, from + itemsPerPage);
+    const undoing = await findUndoingRuns(session, page).catch(() => undefined);
     return {
       items,
       page,
-      undoing: await findUndoingRuns(session, page),
+      undoing,
       hidden: found.filter((item) => !('id' in item)),
-      isComplete: next === undefined,
+      gaps,
+      isTransient: isTransient || undoing === undefined,
       next: from + itemsPerPage < items.length ? from + itemsPerPage : undefined,
     };
   };
-  const render = ({
-    items,
-    page,
-    undoing,
-    hidden,
-    isComplete,
-  }: Awaited<ReturnType<typeof load>>): Content => {
-    shown = items;
+  const render = ({ items, page, undoing, hidden, gaps }: Awaited<ReturnType<typeof load>>): Content => {
+    shown = { items, gaps };
     const checkboxes = panel.createCheckboxes(page);
     const hiddenTypes = formatList([...new Set(hidden.map(({ type }) => type))]);
     return [
+      renderGaps(gaps),
+      undoing === undefined &&
+        createBox('p', 'caveat', 'It is unknown which of these runs are stuck in undo.'),
       mutedText(
-        items.length > 0 ? `${describeWork(items)}.` : hidden.length === 0 && isComplete && 'Nothing found.',
+        items.length > 0 ? `${describeWork(items)}.` : hidden.length + gaps.length === 0 && 'Nothing found.',
       ),
-      !isComplete &&
-        createBox(
-          'p',
-          'caveat',
-          `The search has stopped after ${formatCount(items.length)} matches. There may be more.`,
-        ),
       hidden.length > 0 &&
         createBox(
           'p',
           'caveat',
           `Not listed, because "inspect" hides ${hiddenTypes}: ${describeWork(hidden)}.`,
         ),
-      ...page.map((item, index) => renderItem(panel, item, checkboxes[index], undoing[index] === true)),
+      ...page.map((item, index) => renderItem(panel, item, checkboxes[index], undoing?.[index] === true)),
     ];
   };
   const title = isOfEntity ? 'Dead letters' : 'Items';
-  const card = new PagedCard(
-    session,
-    title,
-    load,
-    render,
-    isOfEntity ? ({ items }) => items.length === 0 : undefined,
-  );
+  const card = new PagedCard(session, title, load, render, {
+    isEmpty: isOfEntity ? ({ items, gaps }) => items.length + gaps.length === 0 : undefined,
+    isPartial: ({ isTransient }) => isTransient,
+  });
   card.element.querySelector('h3')?.after(panel.element);
   return card.element;
 }
 
-function findAll(session: ConsoleSession, { search, matches }: WorkList, isShown: () => boolean) {
+const renderGaps = (gaps: readonly string[]): HTMLElement | false =>
+  gaps.length > 0 && createBox('p', 'caveat', `This list may be incomplete. ${gaps.join(' ')}`);
+
+async function findAll(session: ConsoleSession, { search, matches }: WorkList, isShown: () => boolean) {
+  const gaps: string[] = [];
   const read = async (after: string | undefined) => {
     // The search can take a thousand requests.
     if (after !== undefined && !isShown()) throw new Error('The user has left the page.');
-    return session.request('findWork', { ...search, isFailed: true, timeoutMs: searchTimeoutMs, after });
+    const options = { isFailed: true, allowsGaps: true, timeoutMs: searchTimeoutMs, after };
+    const page = await session.request('findWork', { ...search, ...options });
+    gaps.push(...(page.gaps ?? []));
+    return page;
   };
   let hiddenCount = 0;
   const idOf = (item: FoundItem): string => ('id' in item ? JSON.stringify(item) : `${(hiddenCount += 1)}`);
-  return scanList({ read, pageSizeMax: listedItemsMax, idOf, matches }, { limit: listedItemsMax });
+  const list = { read, pageSizeMax: listedItemsMax, idOf, matches };
+  const { items, next } = await scanList(list, { limit: listedItemsMax });
+  const isTransient = gaps.length > 0;
+  if (next !== undefined) gaps.push(`The search has stopped after ${formatCount(items.length)} matches.`);
+  return { items, gaps, isTransient };
 }
 
 function renderItem(

@@ -90,6 +90,6 @@ export function pendingMessagesCard(
       ...messages.map((message) => renderMessage(store, message)),
       messages.length === 0 && mutedText('No pending messages.'),
     ],
-    ({ messages }) => messages.length === 0,
+    { isEmpty: ({ messages }) => messages.length === 0 },
   );
 }

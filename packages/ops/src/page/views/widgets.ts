@@ -139,6 +139,13 @@ export function formatTime(ms: number): string {
 export const describeRequestError = (error: unknown): string =>
   error instanceof RequestError ? error.message : 'The node is not responding.';
 
+interface CardOptions<T> {
+  /** If false, a poll repeats only a request that has failed. */
+  readonly isPolled?: boolean;
+  /** Returns true if a part of the request has failed, which the card then repeats like a failed one. */
+  readonly isPartial?: (answer: T) => boolean;
+}
+
 type AnyCard = Pick<Card<unknown>, 'refresh' | 'poll' | 'hasFailed'>;
 
 const cardsByElement = new WeakMap<Element, AnyCard>();
@@ -158,21 +165,20 @@ export class Card<T> {
   readonly #errorLine: HTMLElement;
   readonly #load: () => Promise<T>;
   readonly #render: (answer: T) => Content;
-  readonly #isPolled: boolean;
+  readonly #options: CardOptions<T>;
   #renderedJson: string | undefined;
   #requestCount = 0;
   #isLoading = false;
   #hasFailed = false;
 
-  /** @param options - With `isPolled: false`, a poll repeats only a request that has failed. */
   constructor(
     session: ConsoleSession,
     title: string,
     load: () => Promise<T>,
     render: (answer: T) => Content,
-    options?: { readonly isPolled: boolean },
+    options: CardOptions<T> = {},
   ) {
-    this.#isPolled = options?.isPolled ?? true;
+    this.#options = options;
     this.#load = load;
     this.#render = render;
     this.#signInButton = button('Enter a token', () => session.onSignIn());
@@ -202,7 +208,11 @@ export class Card<T> {
 
   /** Refreshes the card, unless a request is in flight or the user has selected text in it. */
   poll(): void {
-    if ((this.#isPolled || this.#hasFailed) && !this.#isLoading && !hasTextSelection(this.element))
+    if (
+      (this.#options.isPolled !== false || this.#hasFailed) &&
+      !this.#isLoading &&
+      !hasTextSelection(this.element)
+    )
       void this.#fetch();
   }
 
@@ -224,7 +234,7 @@ export class Card<T> {
     this.element.ariaBusy = 'false';
     this.#errorLine.hidden = 'answer' in outcome;
     if ('error' in outcome) return this.#showError(outcome.error);
-    this.#hasFailed = false;
+    this.#hasFailed = this.#options.isPartial?.(outcome.answer) === true;
     const text = JSON.stringify(outcome.answer);
     if (text !== this.#renderedJson)
       replaceKeepingFolds(this.#body, compactContent(this.#render(outcome.answer)));
