@@ -204,7 +204,12 @@ export class Admin implements NodePart<AdminNode> {
     const snapshots = new SnapshotCache(runtime, async () => {
       const inspection = await node.inspectAll();
       const workflows = await counts.get(inspection);
-      return workflows.length === 0 ? inspection : { ...inspection, workflows };
+      const { hasUncheckedTypes } = counts;
+      return {
+        ...inspection,
+        ...(workflows.length > 0 && { workflows }),
+        ...(hasUncheckedTypes && { hasUncheckedTypes }),
+      };
     });
     const auditLog = new AuditLog({ logger, runtime });
     const access = new AccessControl(

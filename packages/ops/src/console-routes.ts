@@ -1,7 +1,7 @@
 // The console's HTTP API: `POST /console/NAME` with a JSON body. Each request requires a permission. Outside
-// development, a request for entity data is logged before it is handled, and a request with side effects must
-// repeat the id of its entity or dead letter in its `confirm` field. Requests with side effects are deduplicated by the request id
-// in their `once` field.
+// development, a request for entity data is logged before it is handled, unless it repeats a recent read, and a request
+// with side effects must repeat the id of its entity or dead letter in its `confirm` field. Requests with side effects
+// are deduplicated by the request id in their `once` field.
 
 import type { IncomingMessage } from 'node:http';
 import type { ClusterManager, ConsoleQuestions } from '@actor/cluster';

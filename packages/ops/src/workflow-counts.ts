@@ -20,6 +20,8 @@ export class WorkflowCounts {
   #latestCounts: readonly WorkflowSnapshot[] = [];
   /** The time at which the counts become stale, or Infinity while a count is in progress. */
   #staleAtMs = -Infinity;
+  /** True while a count is in progress that includes an entity type that may or may not be a workflow. */
+  hasUncheckedTypes = false;
 
   constructor(node: ConsoleNode, runtime: Runtime) {
     this.#node = node;
@@ -51,6 +53,7 @@ export class WorkflowCounts {
     if (this.#runtime.monotonicMs() > this.#staleAtMs + cacheTtlMs)
       this.#latestCounts = this.#latestCounts.map(({ kind }) => ({ kind, runs: {} }));
     this.#staleAtMs = Infinity;
+    this.hasUncheckedTypes = kinds.some((kind) => !this.#isWorkflowByType.has(kind));
     const isWorkflowByType = new Map<string, boolean>();
     const snapshots: WorkflowSnapshot[] = [];
     for (const kind of kinds) {
@@ -68,6 +71,7 @@ export class WorkflowCounts {
       snapshots.push({ kind, runs: Object.fromEntries(await Promise.all(counts)) });
     }
     this.#isWorkflowByType = isWorkflowByType;
+    this.hasUncheckedTypes = false;
     this.#latestCounts = snapshots;
     this.#staleAtMs = this.#runtime.monotonicMs() + cacheTtlMs;
   }

@@ -172,6 +172,16 @@ describe('watch', () => {
     expect(texts(healthy, partition)).toContain('Resolved: The cluster has no leader: writes are blocked');
   });
 
+  test("watch doesn't call a problem resolved if the node that has reported it is missing", () => {
+    const outbox = [{ store: 'cart', backlogs: [], deadLetters: 1 }];
+    const withDeadLetter: Scenario = (seconds) => ({
+      ...healthy(seconds),
+      nodes: healthy(seconds).nodes?.map((one) => (one.nodeId === 'node-2' ? { ...one, outbox } : one)),
+    });
+    expect(texts(healthy, withDeadLetter)).toEqual([expect.stringMatching(/^Resolved: 1 outbox message/)]);
+    expect(texts(lostNode, withDeadLetter).at(-1)).toMatch(/^Not reported by the responding nodes: 1 outbox/);
+  });
+
   test('watch reports nodes that join or leave, and a new leader', () => {
     const [all, two] = [healthy(0), healthy(0)];
     const groups = [

@@ -271,6 +271,10 @@ describe.runIf(hasChromium)('the page of an entity', () => {
     await page.getByRole('combobox', { name: 'Message' }).selectOption('credit (tell)');
     await send('500');
     await see('"credit" was refused.');
+    const json = { kind: 'failed', code: 'ACTOR_ASK_TIMEOUT', why: 'No quorum.', mayHaveRun: false };
+    await page.route('**/console/reliableCall', (route) => route.fulfill({ json }), { times: 1 });
+    await send('5');
+    await see('The message had no effect.');
     await page.route('**/console/reliableCall', (route) => route.fetch().then(() => route.abort()), {
       times: 1,
     });
@@ -408,6 +412,24 @@ describe.runIf(hasChromium)('access and outages', () => {
     expect(await page.locator('#news').textContent()).toBe('The number of stuck runs of sale is unknown');
     expect(await page.title()).toMatch(/^\? /);
     await see('Some runs are not counted');
+    await page.route('**/cluster.json', (route) => route.abort());
+    await see('Incomplete checks at the last update');
+  });
+
+  test('without counts, and with a host that cannot name its undoing runs, the stuck runs are still listed', async () => {
+    const { url } = await startSales(1);
+    const { page, see } = await open(url, '#/');
+    const uncounted = [{ kind: 'sale', runs: {} }];
+    await page.route('**/cluster.json', (route) =>
+      route.fulfill({ json: { ...healthy(0), workflows: uncounted } }),
+    );
+    await page.route('**/console/undoingRuns', (route) => route.fulfill({ status: 400 }));
+    await see('Some checks have no result');
+    for (const tab of ['Workflows', 'Failed work']) {
+      await page.locator('#views').getByText(tab).click();
+      await page.getByLabel(/^Select .*s0/).waitFor();
+      await see('It is unknown which of these runs are undoing');
+    }
   });
 
   test('a list of failed work with a gap says so, also in a confirmation, until the gap closes', async () => {

@@ -274,6 +274,8 @@ test('a type that no node hosts fails the search, unless it is excepted', () =>
       code: 'ACTOR_NO_ROUTE',
       details: { types: expect.arrayContaining(['shop']) },
     });
+    const { gaps } = await cluster.askConsole('findWork', { isFailed: true, allowsGaps: true });
+    expect(gaps).toEqual([expect.stringMatching(/^No node hosts .*"shop"/)]);
     const exceptTypes = (error as { details: { types: string[] } }).details.types;
     await cluster.eraseWork('ann', { exceptTypes });
   }));

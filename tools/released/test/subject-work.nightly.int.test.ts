@@ -15,19 +15,25 @@ function createCluster() {
   const { settle } = simulatedTime(() => simulation, { withinMs: 600_000 });
   const handled: string[] = [];
   let port = 7_000;
+  function createNode(nodeName: string, packages: Packages, joinAddresses: string[]) {
+    const [runtime, transport, logger] = [
+      simulation.runtime(nodeName),
+      memory({ fabric }),
+      packages.core.silentLogger,
+    ];
+    const config = { clusterName: 'test', nodeName, port: (port += 1), joinAddresses, logger };
+    return new packages.cluster.ClusterManager({ ...config, runtime, transport, enableConsensus: false });
+  }
   async function start(nodeName: string, packages: Packages, joinAddresses: string[] = []) {
-    const { ask, durable, message, protocol, silentLogger, tell } = packages.core;
-    const [runtime, transport] = [simulation.runtime(nodeName), memory({ fabric })];
-    const config = { clusterName: 'test', nodeName, port: (port += 1), joinAddresses, logger: silentLogger };
-    const cluster = new packages.cluster.ClusterManager({
-      ...config,
-      runtime,
-      transport,
-      enableConsensus: false,
-    });
+    const { ask, durable, message, protocol, tell } = packages.core;
+    const cluster = createNode(nodeName, packages, joinAddresses);
     const hosting = { store: () => shared, shards: 8, exclusive: false as const };
     const Job = protocol('job', { run: ask<string, void>() });
-    const job = packages.workflow.workflow(Job, async (run) => run.sleep('wait', 3_600_000));
+    const job = packages.workflow.workflow(Job, async (run, input) => {
+      const undo = () => Promise.reject(new Error('the refund fails'));
+      if (input === 'pay') await run.step('pay', () => {}, { undo, retry: { max: 0 } });
+      await run.sleep('wait', 3_600_000);
+    });
     const runs = packages.workflow.workflows(cluster, job, { store: hosting.store, shards: 8 });
     const Queue = packages.patterns.oneAtATime('queue', { workflow: Job, by: (key) => key });
     const queue = Queue.host(cluster, { store: hosting.store, shards: 8 });
@@ -51,7 +57,7 @@ function createCluster() {
     return { cluster, runs, queue, desks };
   }
   const deploy = (packages: Packages) => (simulation.kill('a'), start('a', packages));
-  return { simulation, settle, handled, start, deploy };
+  return { simulation, settle, handled, createNode, start, deploy };
 }
 
 test('a mixed cluster keeps the subject of each queued input, and erases only once all nodes can', async () => {
@@ -78,4 +84,29 @@ test('after a rollback, a reminder and a message with a subject are delivered', 
   await deploy(released);
   await simulation.advance(180_000);
   expect(handled).toEqual(['message bob', 'reminder bob']);
+});
+
+test('in a mixed cluster, the console lists failed work, and learns which runs are undoing unless it must ask the release', async () => {
+  const { simulation, settle, start, createNode } = createCluster();
+  await start('a', released);
+  const { cluster, runs } = await start('b', current, ['127.0.0.1:7001']);
+  await simulation.advance(10_000);
+  const ids = Array.from({ length: 8 }, (_, id) => `${id}`);
+  for (const id of ids) await settle(runs.get(id).start('pay'));
+  await simulation.advance(1_000);
+  for (const id of ids) await settle(runs.get(id).cancel('late'));
+  await simulation.advance(5_000);
+  expect(await settle(cluster.askConsole('undoingRuns', { kind: 'job', ids }))).toEqual(ids);
+  const { items, gaps } = await settle(cluster.askConsole('findWork', { isFailed: true, allowsGaps: true }));
+  expect(items.map((item) => 'id' in item && item.id).toSorted()).toEqual(ids);
+  expect(gaps).toEqual([expect.stringContaining('Node a runs the previous release')]);
+  // A node that doesn't host the workflow forwards the request, which only the previous release can't serve.
+  simulation.kill('b');
+  const guest = createNode('c', current, ['127.0.0.1:7001']);
+  await settle(guest.start());
+  await simulation.advance(120_000);
+  await expect(settle(guest.askConsole('undoingRuns', { kind: 'job', ids }))).rejects.toThrow(
+    'Unknown console request',
+  );
+  expect(await settle(guest.askConsole('count', { kind: 'job', where: { state: 'stuck' } }))).toBe(8);
 });

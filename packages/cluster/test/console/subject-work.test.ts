@@ -54,7 +54,6 @@ test('a list of failed work that allows gaps names a silent node, and has the wo
   });
   for (const node of nodes)
     node.entities(alarm, { store: memoryStateStore(), stateLoss: 'accepted', shards: 9 });
-  nodes[2].entities(desk, { store: memoryStateStore(), stateLoss: 'accepted', shards: 1 });
   await simulation.advance(5_000);
   for (let id = 0; id < 12; id += 1)
     await simulation.settle(a.entities(alarm.protocol).get(`${id}`).ask.set());

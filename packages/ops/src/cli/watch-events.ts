@@ -2,7 +2,7 @@
 // that joined or left, and new leaders. This module is pure.
 
 import type { Severity } from '../page/finding.ts';
-import type { ClusterReport } from '../page/report.ts';
+import { type ClusterReport, diffFindings } from '../page/report.ts';
 import { raftGroups } from '../page/raft-groups.ts';
 
 export interface WatchEvent {
@@ -15,21 +15,17 @@ export interface WatchEvent {
  * @param before - The previous report. For the first report it is undefined, and only problems are returned.
  */
 export function diffReports(now: ClusterReport, before?: ClusterReport): readonly WatchEvent[] {
-  const previousFindings = new Map(before?.findings.map((finding) => [finding.key, finding]));
-  const currentKeys = new Set(now.findings.map(({ key }) => key));
+  const { added, gone } = diffFindings(now, before?.findings);
   return [
     ...(before === undefined ? [] : [...membershipChanges(now, before), ...leaderChanges(now, before)]),
-    ...now.findings
-      .filter(({ key, level }) => previousFindings.get(key)?.level !== level)
-      .map(({ level, text, advice }) => ({
-        level,
-        text: advice === undefined ? text : `${text}. ${advice}`,
-      })),
-    ...[...previousFindings.values()]
-      // Don't report that a "node is not responding" problem was resolved (its key starts with
-      // `silent:`). `membershipChanges` already reports that the node is back.
-      .filter(({ key, level }) => !currentKeys.has(key) && level !== 'note' && !key.startsWith('silent:'))
-      .map(({ text }) => ({ level: 'fine' as const, text: `Resolved: ${text}` })),
+    ...added.map(({ level, text, advice }) => ({
+      level,
+      text: advice === undefined ? text : `${text}. ${advice}`,
+    })),
+    // `membershipChanges` already reports that a silent node is back.
+    ...gone
+      .filter(({ key }) => !key.startsWith('silent:'))
+      .map(({ text, isResolved }): WatchEvent => ({ level: isResolved ? 'fine' : 'note', text })),
   ];
 }
 

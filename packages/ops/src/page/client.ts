@@ -153,7 +153,7 @@ class ConsoleApp {
     setAttribute(document.body, 'class', undefined);
     const columns = layoutPanels(this.#report);
     const { findings } = this.#report;
-    this.#findingsView.show(findings, new Map(columns.flat().map(({ id, title }) => [id, title])));
+    this.#findingsView.show(this.#report, new Map(columns.flat().map(({ id, title }) => [id, title])));
     for (const [index, column] of columns.entries())
       for (const panel of column) this.#showPanel(panel, this.#panelColumns[index]);
     setText(requireElement('empty-panels'), emptyPanelsSummary(columns.flat()));

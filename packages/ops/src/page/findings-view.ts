@@ -3,7 +3,7 @@
 import { reconcileChildren, createElement, setAttribute, setText } from './elements.ts';
 import { inconclusiveVerdict, isAllClear, type Severity, type PanelId, severityIcons } from './finding.ts';
 import { setLinkedText } from './linked-text.ts';
-import type { TrackedFinding } from './report.ts';
+import { type ClusterReport, diffFindings, type TrackedFinding } from './report.ts';
 import { formatDuration, pluralize } from './format.ts';
 
 /** A severity icon, with a label for screen readers. */
@@ -53,7 +53,8 @@ export class FindingsView {
   readonly #list: Element;
   readonly #liveRegion: Element;
   #findingViews: ReadonlyMap<string, FindingView> = new Map();
-  #announcedFindings: ReadonlyMap<string, TrackedFinding> | undefined;
+  #staleVerdict = '';
+  #announcedFindings: readonly TrackedFinding[] | undefined;
 
   /**
    * Creates the view from existing page elements.
@@ -65,12 +66,18 @@ export class FindingsView {
     this.#liveRegion = liveRegion;
   }
 
-  show(findings: readonly TrackedFinding[], titles: ReadonlyMap<PanelId, string>): void {
+  show(report: ClusterReport, titles: ReadonlyMap<PanelId, string>): void {
+    const { findings } = report;
     const notes = findings.filter(({ level }) => level === 'note').length;
     const [isClear, problems] = [isAllClear(findings), pluralize(findings.length - notes, 'problem')];
     const counts = notes > 0 ? `${problems} and ${pluralize(notes, 'note')}` : problems;
     const verdict = isClear ? 'No problems found' : notes === findings.length ? inconclusiveVerdict : counts;
     setText(this.#title, verdict);
+    this.#staleVerdict = isClear
+      ? 'No problems'
+      : notes === findings.length
+        ? 'Incomplete checks'
+        : 'Problems';
     setAttribute(this.#title, 'class', isClear ? 'fine' : undefined);
     this.#findingViews = new Map(
       findings.map(({ key }) => [key, this.#findingViews.get(key) ?? new FindingView()]),
@@ -84,31 +91,23 @@ export class FindingsView {
     );
     // If the list item that had the keyboard focus was removed, move the focus to the heading above the list.
     if (hadFocus && !this.#list.contains(document.activeElement)) this.#title.focus();
-    this.#announceChanges(new Map(findings.map((finding) => [finding.key, finding])));
+    this.#announceChanges(report);
   }
 
   /** Marks the findings as stale, because the node has stopped responding. */
   markStale(): void {
-    setText(
-      this.#title,
-      this.#title.className === 'fine' ? 'No problems at the last update' : 'Problems at the last update',
-    );
+    setText(this.#title, `${this.#staleVerdict} at the last update`);
   }
 
   /**
    * Announces new and resolved findings to screen readers. A finding whose numbers merely changed is not
    * announced again.
    */
-  #announceChanges(now: ReadonlyMap<string, TrackedFinding>): void {
+  #announceChanges(report: ClusterReport): void {
     const before = this.#announcedFindings;
-    this.#announcedFindings = now;
-    const added = [...now.values()]
-      .filter(({ key, level }) => before?.get(key)?.level !== level)
-      .map(({ text }) => text);
-    const resolved = [...(before?.values() ?? [])]
-      .filter(({ key }) => !now.has(key))
-      .map(({ text }) => `Resolved: ${text}`);
-    const liveRegion = [...added, ...resolved].join('. ');
+    this.#announcedFindings = report.findings;
+    const { added, gone } = diffFindings(report, before);
+    const liveRegion = [...added, ...gone].map(({ text }) => text).join('. ');
     if (liveRegion !== '') setText(this.#liveRegion, liveRegion);
     else if (before === undefined) setText(this.#liveRegion, 'No problems found');
   }

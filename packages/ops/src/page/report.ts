@@ -61,3 +61,26 @@ export function buildReport(snapshot: Snapshot, last?: ClusterReport): ClusterRe
     })),
   };
 }
+
+interface FindingChanges {
+  /** The findings that are new, or have another level. */
+  readonly added: readonly Finding[];
+  /** A sentence for each problem that has gone. */
+  readonly gone: readonly { readonly key: string; readonly text: string; readonly isResolved: boolean }[];
+}
+
+export function diffFindings(
+  { findings, snapshot }: ClusterReport,
+  before: readonly Finding[] = [],
+): FindingChanges {
+  const levelsBefore = new Map(before.map(({ key, level }) => [key, level]));
+  // A problem also disappears if the node that has reported it is missing.
+  const isResolved = (snapshot.missing ?? []).length === 0;
+  const verb = isResolved ? 'Resolved' : 'Not reported by the responding nodes';
+  return {
+    added: findings.filter(({ key, level }) => levelsBefore.get(key) !== level),
+    gone: before
+      .filter(({ key, level }) => level !== 'note' && !findings.some((finding) => finding.key === key))
+      .map(({ key, text }) => ({ key, isResolved, text: `${verb}: ${text}` })),
+  };
+}

@@ -30,6 +30,8 @@ export interface Snapshot {
   readonly nodes?: readonly NodeSnapshot[] | undefined;
   readonly missing?: readonly MissingNode[] | undefined;
   readonly workflows?: readonly WorkflowSnapshot[] | undefined;
+  /** True while the node is still finding out which entity types are workflows, so that `workflows` may lack some. */
+  readonly hasUncheckedTypes?: boolean | undefined;
 }
 
 export interface WorkflowSnapshot {

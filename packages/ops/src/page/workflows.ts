@@ -1,7 +1,7 @@
 // Summarizes workflow runs by state. Each run is an entity. This package doesn't depend on `@actor/workflow`,
 // so it recognizes a workflow by the names of its messages. This module is pure.
 
-import { limitFindings, type Finding } from './finding.ts';
+import { compareBySeverity, limitFindings, type Finding } from './finding.ts';
 import { numberColumn, type Panel, textColumn, sortBySeverity } from './panel.ts';
 import { linkTo } from './route.ts';
 import type { Snapshot } from './snapshot.ts';
@@ -44,33 +44,25 @@ export function workflowPanel({ workflows = [] }: Snapshot): Panel {
   };
 }
 
-/** An unknown count has the same key as a known one, because the stuck runs are not resolved when it fails. */
-export function workflowFindings({ workflows = [] }: Snapshot): readonly Finding[] {
-  const stuckFindings: Finding[] = [];
-  const unknownFindings: Finding[] = [];
-  for (const {
-    kind,
-    runs: { stuck },
-  } of workflows) {
+export function workflowFindings({ workflows = [], hasUncheckedTypes }: Snapshot): readonly Finding[] {
+  const unknown = { level: 'note', panel: 'workflows', isInconclusive: true } as const;
+  const findings = workflows.flatMap(({ kind, runs: { stuck } }): Finding | readonly [] => {
+    // An unknown count has the key of a known one, so that stuck runs are not reported as resolved when counting fails.
+    const key = `stuck:${kind}`;
     const more = { href: linkTo({ view: 'workflows', kind, state: 'stuck' }), title: 'Stuck runs' };
-    const finding = { key: `stuck:${kind}`, panel: 'workflows', more } as const;
+    if (stuck === 0) return [];
     if (stuck === undefined)
-      unknownFindings.push({
-        ...finding,
-        level: 'note',
-        isInconclusive: true,
-        text: `The number of stuck runs of ${kind} is unknown`,
-        advice: 'The store has not returned a count.',
-      });
-    else if (stuck > 0)
-      stuckFindings.push({
-        ...finding,
-        level: 'warning',
-        text: `${pluralize(stuck, 'run')} of ${kind} ${stuck === 1 ? 'is' : 'are'} stuck`,
-        advice: 'A stuck run makes no progress until you retry or cancel it.',
-      });
-  }
-  return [...limitFindings(stuckFindings, 'workflow', 'have stuck runs'), ...unknownFindings];
+      return { ...unknown, key, more, text: `The number of stuck runs of ${kind} is unknown` };
+    const text = `${pluralize(stuck, 'run')} of ${kind} ${stuck === 1 ? 'is' : 'are'} stuck`;
+    const advice = 'A stuck run makes no progress until you retry or cancel it.';
+    return { key, more, level: 'warning', panel: 'workflows', text, advice };
+  });
+  if (findings.length === 0 && hasUncheckedTypes === true)
+    return [{ ...unknown, key: 'uncounted:runs', text: 'Workflow runs have not been counted yet' }];
+  const predicate = findings.some(({ level }) => level === 'note')
+    ? 'may have stuck runs'
+    : 'have stuck runs';
+  return limitFindings(findings.sort(compareBySeverity), 'workflow', predicate);
 }
 
 /** Names the state in a run's status. A cancelled run keeps running, or gets stuck, while it undoes its steps. */

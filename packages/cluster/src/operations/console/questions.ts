@@ -169,7 +169,7 @@ export interface ConsoleQuestions {
     readonly question: WorkRequest;
     readonly answer: {
       readonly items: readonly (PendingWork | Pick<PendingWork, 'kind' | 'type'>)[];
-      /** With `allowsGaps`, a sentence for each node or store that this page has skipped. */
+      /** With `allowsGaps`, a sentence for each node, store or type that this page has skipped. */
       readonly gaps?: readonly string[] | undefined;
       readonly next?: string | undefined;
     };

@@ -2,8 +2,8 @@
 // the functions of the cluster and the commands of the CLI only loop over pages.
 //
 // A search never ends early: every member must reply, and every known entity type must have a host. Only a list of
-// failed work may name its gaps instead. A pass is one run through all scans.
-// Work can move behind a pass, so an erasure ends only after two passes in a row have found nothing.
+// failed work may name its gaps instead. A pass is one run through all scans. Work can move behind a pass, so an
+// erasure ends only after two passes in a row have found nothing.
 
 import { ActorError, isActorError, type Member, type NodeId, type Runtime } from '@actor/core';
 import { subjectOptions } from '@actor/core/internal';
@@ -38,14 +38,14 @@ export interface WorkRequest extends Omit<WorkOptions, 'signal'> {
   readonly type?: string | undefined;
   /** Lists only the dead letters among the failed work. */
   readonly onlyDeadLetters?: boolean | undefined;
-  /** Makes a list of failed work skip the nodes and stores that don't reply, and report them in `gaps`. */
+  /** Makes a list of failed work skip the nodes, stores and types that it can't search, and report them in `gaps`. */
   readonly allowsGaps?: boolean | undefined;
   /** The `next` field of the previous page. */
   readonly after?: string | undefined;
 }
 
 interface SearchPage extends WorkPage {
-  /** A sentence for each node or store that this page has skipped. */
+  /** A sentence for each node, store or type that this page has skipped. */
   readonly gaps?: readonly string[] | undefined;
 }
 
@@ -138,9 +138,7 @@ export class SubjectWork {
     let progressMs = runtime.monotonicMs();
     try {
       const offers = await this.#collectOffers(cursor, gaps);
-      // A skipped node may be the only host of a type.
-      const unhosted = cursor.skipped && gaps && [...offers.values()].flatMap((one) => one.otherTypes);
-      for (const { key, nodeId, stage, name } of planScans(offers, unhosted ?? exceptTypes, type)) {
+      for (const { key, nodeId, stage, name } of planScans(offers, exceptTypes, type, gaps)) {
         if (key < cursor.key || (isFailed && request.onlyDeadLetters === true && stage !== 'messages'))
           continue;
         if (key > cursor.key) Object.assign(cursor, { key, after: undefined });
@@ -212,12 +210,13 @@ export class SubjectWork {
         return [[nodeId, (await this.#ask(nodeId, 'workOffer', {}, offerTimeoutMs)) as NodeOffer] as const];
       } catch (cause) {
         // The request has no arguments, so only a node that doesn't know it finds it invalid.
-        if (isActorError(cause, 'ACTOR_CONFIG_INVALID')) {
-          const why = `Node ${nodeId} runs the previous release, which can't search for work. Finish the deploy, and try again.`;
-          throw new ActorError('ACTOR_PROTOCOL_MISMATCH', why, { cause });
-        }
-        if (gaps === undefined || nodeId === self || !isTransient(cause)) throw cause;
-        gaps.push(`Node ${nodeId} is unavailable, so the work that only it can list is unknown.`);
+        const isOld = isActorError(cause, 'ACTOR_CONFIG_INVALID');
+        const why = isOld
+          ? `Node ${nodeId} runs the previous release, which can't search for work. Finish the deploy, and try again.`
+          : `Node ${nodeId} is unavailable, so the work that only it can list is unknown.`;
+        if (gaps === undefined || nodeId === self || !(isOld || isTransient(cause)))
+          throw isOld ? new ActorError('ACTOR_PROTOCOL_MISMATCH', why, { cause }) : cause;
+        gaps.push(why);
         cursor.skipped = [...(cursor.skipped ?? []), nodeId];
         return [];
       }

@@ -18,12 +18,14 @@ const stages: readonly Stage[] = ['reminders', 'messages', 'inputs', 'parents', 
 /**
  * Returns one scan for each body of data. The first node that offers it does it.
  * @param onlyType - Leaves out the scans that can't find work of this entity type.
+ * @param gaps - If it is given, it receives the message of the error, and the plan leaves those types out.
  * @throws {@link ActorError} ACTOR_NO_ROUTE if a type that is not excepted has no host.
  */
 export function planScans(
   offers: ReadonlyMap<NodeId, NodeOffer>,
   exceptTypes: readonly string[],
   onlyType?: string,
+  gaps?: string[],
 ): readonly PlannedScan[] {
   const covered = new Set([...exceptTypes, ...[...offers.values()].flatMap((one) => one.hostedTypes)]);
   const isWanted = (type: string): boolean => type === (onlyType ?? type);
@@ -35,7 +37,8 @@ export function planScans(
   if (unhosted.size > 0) {
     const types = [...unhosted].toSorted();
     const why = `No node hosts "${types.join('", "')}", so the work there is unknown. Start a node that does, or name the types that you have retired in exceptTypes (--except-types).`;
-    throw new ActorError('ACTOR_NO_ROUTE', why, { details: { types } });
+    if (gaps === undefined) throw new ActorError('ACTOR_NO_ROUTE', why, { details: { types } });
+    gaps.push(why);
   }
   const taken = new Set<string>();
   const scans: PlannedScan[] = [];

@@ -152,11 +152,13 @@ function renderOutcome({ name, kind }: Method, outcome: CallOutcome, advice: str
           note('trouble', `"${name}" was refused. ${why}`),
           details !== undefined && valueBlock(details),
         ];
-      const doubt =
-        mayHaveRun &&
-        !handlerErrorCodes.includes(code) &&
-        createBox('p', 'caveat', `The handler may have run. ${advice}`);
-      return [note('trouble', `"${name}" failed with ${code}. ${why}`), doubt];
+      const effect = mayHaveRun
+        ? createBox('p', 'caveat', `The handler may have run. ${advice}`)
+        : mutedText('The message had no effect.');
+      return [
+        note('trouble', `"${name}" failed with ${code}. ${why}`),
+        !handlerErrorCodes.includes(code) && effect,
+      ];
     }
   }
 }

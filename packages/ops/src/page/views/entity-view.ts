@@ -1,5 +1,5 @@
 // The view of one entity: its status, state, history, collections, messages, reminders and errors, and a form to call it.
-// In development the view refreshes automatically. Elsewhere every read is audit-logged, so it only follows an unfinished run.
+// In development the view refreshes automatically. Elsewhere it only follows an unfinished run.
 
 import type { ConsoleEntity, EntityDescription } from '@actor/cluster';
 import { describeEntityStatus } from '../entity-status.ts';

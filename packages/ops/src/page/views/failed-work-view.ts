@@ -15,14 +15,14 @@ import { PagedCard } from './paged-card.ts';
 import { type ConsoleSession, RequestError } from './session.ts';
 import { button, type Content, createBox, formatTime, mutedText, type View, viewElement } from './widgets.ts';
 import { renderWorkName } from './work-item.ts';
-import { findUndoingRuns } from './workflows-view.ts';
+import { findUndoingRuns, renderUndoCaveat } from './workflows-view.ts';
 
 type Search = ConsoleQuestions['findWork']['question'];
 type FoundItem = ConsoleQuestions['findWork']['answer']['items'][number];
 
 const listedItemsMax = 10_000;
 const itemsPerPage = 20;
-/** How long a search retries while an entity type has no host. */
+/** How long a search retries while this node can't serve it. */
 const searchTimeoutMs = 5_000;
 
 const kindTitles = ['Reminders', 'Dead letters', 'Queued inputs', 'Stuck runs'];
@@ -104,7 +104,7 @@ function createWorkCard(session: ConsoleSession, jobs: BulkJobs, list: WorkList)
     const items = found.filter((item) => 'id' in item);
     const from = start < items.length ? start : 0;
     const page = items.slice(from, from + itemsPerPage);
-    const undoing = await findUndoingRuns(session, page).catch(() => undefined);
+    const undoing = await findUndoingRuns(session, page);
     return {
       items,
       page,
@@ -121,8 +121,7 @@ function createWorkCard(session: ConsoleSession, jobs: BulkJobs, list: WorkList)
     const hiddenTypes = formatList([...new Set(hidden.map(({ type }) => type))]);
     return [
       renderGaps(gaps),
-      undoing === undefined &&
-        createBox('p', 'caveat', 'It is unknown which of these runs are stuck in undo.'),
+      undoing === undefined && renderUndoCaveat(),
       mutedText(
         items.length > 0 ? `${describeWork(items)}.` : hidden.length + gaps.length === 0 && 'Nothing found.',
       ),
@@ -145,7 +144,7 @@ function createWorkCard(session: ConsoleSession, jobs: BulkJobs, list: WorkList)
 }
 
 const renderGaps = (gaps: readonly string[]): HTMLElement | false =>
-  gaps.length > 0 && createBox('p', 'caveat', `This list may be incomplete. ${gaps.join(' ')}`);
+  gaps.length > 0 && createBox('p', 'caveat', `This list may be incomplete. ${[...new Set(gaps)].join(' ')}`);
 
 async function findAll(session: ConsoleSession, { search, matches }: WorkList, isShown: () => boolean) {
   const gaps: string[] = [];

@@ -47,28 +47,30 @@ const toWork = ({ kind: type, state }: RunFilter, { id, fields }: ListedRun): Pe
   state: state === allStates ? String(fields['state']) : state,
 });
 
-/** Returns for each item whether it is a run that is undoing its steps. A node of the previous release can't tell. */
-export async function findUndoingRuns(
+/**
+ * Returns for each item whether it is a run that is undoing its steps. Returns undefined if a request fails, as it does
+ * if a node of the previous release serves it.
+ */
+export function findUndoingRuns(
   session: ConsoleSession,
   items: readonly PendingWork[],
-): Promise<readonly boolean[]> {
+): Promise<readonly boolean[] | undefined> {
   const byType = groupBy(
     items.filter((item) => item.kind === 'run' && isUnfinished(item.state)),
     ({ type }) => type,
   );
-  const undoing = await Promise.all(
-    Array.from(byType, async ([kind, runs]) => {
-      const ids = await session
-        .request('undoingRuns', { kind, ids: runs.map(({ id }) => id) })
-        .catch((error: unknown) => {
-          if (error instanceof RequestError && error.status === 400) return [] as readonly string[];
-          throw error;
-        });
-      return runs.filter(({ id }) => ids.includes(id));
-    }),
+  const requests = Array.from(byType, async ([kind, runs]) => {
+    const ids = await session.request('undoingRuns', { kind, ids: runs.map(({ id }) => id) });
+    return runs.filter(({ id }) => ids.includes(id));
+  });
+  return Promise.all(requests).then(
+    (undoing) => items.map((item) => undoing.flat().includes(item)),
+    () => undefined,
   );
-  return items.map((item) => undoing.flat().includes(item));
 }
+
+export const renderUndoCaveat = (): HTMLElement =>
+  createBox('p', 'caveat', 'It is unknown which of these runs are undoing their steps.');
 
 export function workflowsView(
   session: ConsoleSession,
@@ -80,7 +82,8 @@ export function workflowsView(
   if (kind === undefined) return { element: mutedText('No node hosts workflows.') };
   const runs = workflows.find((item) => item.kind === kind)?.runs;
   const isNarrowed = (startedBy ?? label) !== undefined;
-  const firstUsedState = unfinishedStates.find((item) => (runs?.[item] ?? 0) > 0) ?? 'done';
+  // A state whose count is unknown may have runs.
+  const firstUsedState = unfinishedStates.find((item) => runs?.[item] !== 0) ?? 'done';
   const { state = isNarrowed ? allStates : firstUsedState } = route;
   const tabs = new Map(
     [allStates, ...runStates].map((item) => {
@@ -162,8 +165,9 @@ function createRunList(
     }
     const checkboxes = panel?.createCheckboxes(items);
     return [
+      undoing === undefined && renderUndoCaveat(),
       runs.length > 0
-        ? renderRunTable(filter, runs, undoing, checkboxes)
+        ? renderRunTable(filter, runs, undoing ?? [], checkboxes)
         : mutedText(why ?? (next === undefined ? 'No runs.' : 'No matches on this page.')),
       createBox(
         'p',
@@ -247,7 +251,12 @@ function createBulkPanel(session: ConsoleSession, jobs: BulkJobs, filter: RunFil
         notes: [
           all !== undefined && conditions !== '' && mutedText(`Only runs ${conditions}.`),
           all?.next !== undefined && createBox('p', '', incompleteRunsNote),
-          name === 'cancel' && createBox('p', '', 'Their steps will be undone.'),
+          name === 'cancel' &&
+            createBox(
+              'p',
+              '',
+              'Their steps will be undone. A run that is already undoing them, or stuck in undo, is skipped.',
+            ),
         ],
         confirmation: isDevelopment ? undefined : { label: 'Type the workflow name to confirm', text: kind },
       };
