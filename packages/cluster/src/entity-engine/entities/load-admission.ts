@@ -29,7 +29,7 @@ export interface LoadingEntity extends Resident {
 
 export class LoadAdmission {
   readonly #limit: MemoryLimit | undefined;
-  /** The entities that have been activated, and haven't finished their first load. */
+  /** The entities that have been activated, and haven't finished their first load, or are repeating it. */
   readonly #unloaded = new Set<LoadingEntity>();
   readonly #ordinary = new LoadQueue();
   readonly #awaited = new LoadQueue();
@@ -66,18 +66,21 @@ export class LoadAdmission {
 
   /** Runs the load when it is the entity's turn. The load calls `admit` before it decodes the state. */
   async load<T>(entity: LoadingEntity, load: () => Promise<T>): Promise<T> {
+    this.#unloaded.add(entity);
     const queue = entity.isAwaitedByHandler ? this.#awaited : this.#ordinary;
     if (!queue.tryStart(entity)) await new Promise<void>((resolve) => queue.wait(entity, resolve));
     try {
       return await load();
     } finally {
-      this.remove(entity);
+      this.#unloaded.delete(entity);
+      this.#ordinary.end(entity);
+      this.#awaited.end(entity);
     }
   }
 
   /** Resolves once the limit has counted the entity, or its activation is over. */
   admit(entity: LoadingEntity, storedBytes: number): Promise<void> | void {
-    if (!this.#ordinary.isLoading(entity) && !this.#awaited.isLoading(entity)) return;
+    if (!this.#unloaded.has(entity)) return;
     const bytes = estimateEntityBytes(storedBytes);
     return entity.isAwaitedByHandler
       ? this.#limit?.add(entity, bytes)
@@ -93,11 +96,13 @@ export class LoadAdmission {
     else this.#awaited.wait(entity, start);
   }
 
-  /** Frees the place of an entity whose load or activation is over. A waiting load then finds that it isn't needed. */
+  /**
+   * Ends the wait of an entity whose activation is over. Its load then finds that it isn't needed. A load that has
+   * started keeps its place, because the store is still busy with it.
+   */
   remove(entity: LoadingEntity): void {
     this.#unloaded.delete(entity);
-    this.#ordinary.remove(entity);
-    this.#awaited.remove(entity);
+    (this.#ordinary.takeWaiting(entity) ?? this.#awaited.takeWaiting(entity))?.();
   }
 }
 
@@ -110,10 +115,6 @@ class LoadQueue {
 
   get waitingCount(): number {
     return this.#waiting.size;
-  }
-
-  isLoading(entity: LoadingEntity): boolean {
-    return this.#loading.has(entity);
   }
 
   tryStart(entity: LoadingEntity): boolean {
@@ -133,8 +134,8 @@ class LoadQueue {
     return start;
   }
 
-  remove(entity: LoadingEntity): void {
-    this.takeWaiting(entity)?.();
+  /** Frees the entity's place, if it has one. */
+  end(entity: LoadingEntity): void {
     const next =
       this.#loading.delete(entity) && this.#waiting.size > 0 ? this.#order.next().value : undefined;
     if (next !== undefined && this.tryStart(next)) this.takeWaiting(next)?.();
