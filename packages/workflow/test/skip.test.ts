@@ -1,7 +1,7 @@
 // Tests that `skip` of `testCluster` gives the application the same times as `sleep`, at a fraction of the cost.
 
 import { defineApp } from '@actor/cluster';
-import { actor, ask, durable, message, protocol, tell } from '@actor/core';
+import { actor, ask, durable, message, protocol, restart, tell } from '@actor/core';
 import { sleepOn, testCluster } from '@actor/testkit';
 import { expect, test } from 'vitest';
 import { createTimedApp, timedErrors, timedEvents } from './timed-app.ts';
@@ -74,4 +74,16 @@ test('a skip stops for the first tick of a poll after other work, and jumps over
   });
   expect(Math.round((noticedMs - changedMs) / 1_000)).toBe(30);
   expect(ticks).toBeLessThan(10);
+});
+
+test('the restart limit and the backoff of an actor count the time that a skip jumps over', async () => {
+  const startsMs: number[] = [];
+  const flaky = actor(protocol('flaky', { fail: tell() }), {
+    supervise: restart({ max: 1, withinMs: hourMs, backoffMinMs: hourMs }),
+    onStart: (ctx) => void (startsMs.push(ctx.now()), ctx.after(dayMs, message('fail'))),
+    on: { fail: () => Promise.reject(new Error('once a day')) },
+  });
+  const host = defineApp((cluster) => cluster.system.spawn(flaky));
+  await testCluster({ host, standalone: true, expectedErrors: [/once a day/] }, (t) => t.skip(3.5 * dayMs));
+  expect(startsMs.map((ms) => Math.floor((ms - startsMs[0]!) / hourMs))).toEqual([0, 25, 50, 75]);
 });
