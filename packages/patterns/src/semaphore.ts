@@ -161,6 +161,7 @@ export function createSemaphore(
         args: () => checks,
         hooks: {
           library: 'type',
+          pollReminder: 'check',
           warnings: () => [...checks.warnings(), ...(isOld() ? [`${oldProblem} ${upgradeAdvice}`] : [])],
           refuseRestore,
         },

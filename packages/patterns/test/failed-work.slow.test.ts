@@ -306,3 +306,16 @@ test('the list hides an error that an inspect option covers', async () => {
     expect(JSON.stringify(found)).not.toContain('card');
   });
 });
+
+test("a skip jumps over the retries of an input that can't start, and a deploy of a fix continues within a minute", async () => {
+  const { bugs, sent, host, options } = setUp();
+  await testCluster(options, async (t) => {
+    for (const text of ['slow', 'bad']) await t.app.ordered.add(text);
+    bugs.input = true;
+    await t.skip(30 * dayMs, { eventsMax: 10_000 });
+    expect(countsOf(t.app.cluster, 'ordered')?.failedInputs).toBe(1);
+    bugs.input = false;
+    await (await t.deploy(host)).skip(1.1 * minuteMs);
+    expect(sent).toEqual(['slow', 'bad']);
+  });
+});

@@ -50,7 +50,8 @@ test('a day behind a sleeping run costs each queue, lock and waiting run fewer t
       await sleep(100);
     }
     writes.length = 0;
-    await skip(24 * hour);
+    // Each skip stops for the first tick of a poll.
+    for (let hours = 0; hours < 24; hours++) await skip(hour);
     const countOf = (key: string) => writes.filter((one) => one.startsWith(key)).length;
     for (const key of ['queue/a', 'edits/a', 'lock/a', 'job/waiter']) {
       expect(countOf(key), key).toBeGreaterThan(0);

@@ -3,14 +3,13 @@
 /* oxlint-disable no-restricted-globals -- this file replaces the global */
 
 import { systemRuntime } from '@actor/core';
-import type { AsyncContext } from '@actor/core/plugin';
 import type { SimulatedRuntime } from '@actor/core/testkit';
 import { GlobalGuard } from './global-guard.ts';
 
-let context: AsyncContext<SimulatedRuntime> | undefined;
+const context = systemRuntime().asyncContext<SimulatedRuntime>();
 
 /** Returns the node's process or the test that the calling code belongs to, or undefined outside `testCluster`. */
-export const currentProcess = (): SimulatedRuntime | undefined => context?.get();
+export const currentProcess = (): SimulatedRuntime | undefined => context.get();
 
 const nowMs = (): number | undefined => currentProcess()?.wallMs();
 
@@ -25,5 +24,5 @@ export const createDateGuard = (): GlobalGuard =>
         construct: (args) => (args.length === 0 ? [nowMs()] : args),
       },
     ],
-    (context ??= systemRuntime().asyncContext()),
+    context,
   );

@@ -3,7 +3,7 @@
 
 import { pause } from '@actor/core/plugin';
 import type { SimulatedRuntime } from '@actor/core/testkit';
-import { pauseTestsFor } from './real-work.ts';
+import { pauseTestFor } from './real-work.ts';
 import { currentProcess } from './simulated-date.ts';
 
 /** One connection to a PostgreSQL database, such as a `PGlite` or a connected `pg.Client`. */
@@ -61,7 +61,8 @@ export class SqlTransaction {
   /** Never settles after the end, which only the code of a killed process can miss. */
   async query(text: string, values: readonly unknown[] = []): Promise<Rows> {
     if (this.#ending !== undefined) return never();
-    const { rows, rowCount, affectedRows } = await pauseTestsFor(this.#client.query(text, [...values]));
+    const result = this.#client.query(text, [...values]);
+    const { rows, rowCount, affectedRows } = await pauseTestFor(currentProcess() ?? this.#process, result);
     return { rows, rowCount: rowCount ?? (affectedRows || rows.length) };
   }
 

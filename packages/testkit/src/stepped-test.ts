@@ -1,6 +1,7 @@
 // Runs a test on the node of a standalone `testCluster`, but lets time pass only while the test waits for that node. The test
 // may therefore do real I/O between its calls. `testWorkflow` is built on it.
 
+import { messageOf } from '@actor/core/plugin';
 import { ClusterTestRun } from './cluster-test-run.ts';
 import { sleepArguments } from './sleep-on.ts';
 import type { TestClusterOptions } from './test-cluster-options.ts';
@@ -78,6 +79,6 @@ export async function steppedTest<H>(
   await stepped.catch((error: unknown) => {
     throw isBodyError || run.errors.length === 0
       ? error
-      : assertion([(error as Error).message, ...run.errors].join('\n  '));
+      : assertion([messageOf(error), ...run.errors].join('\n  '));
   });
 }

@@ -46,8 +46,7 @@ type TimerKind = 'timer' | 'timeout' | 'poll';
 interface PendingTimer {
   readonly runtime: SimulatedRuntime;
   readonly kind: TimerKind;
-  /** These times are those of the process's clock that includes skipped time. */
-  readonly setMs: number;
+  /** The time on the process's clock that includes skipped time. */
   readonly dueMs: number;
   readonly restart: () => void;
 }
@@ -58,7 +57,36 @@ interface Work {
   readonly name: string;
   readonly inMs: number;
   readonly isInProgress: boolean;
-  readonly isPassive: boolean;
+  readonly kind: DueWork['kind'];
+}
+
+/** Remembers the polls and passivations that were pending when other work ended. Later ones have nothing new to find. */
+class PassiveStops {
+  #polls = '';
+  /** The latest due time, by the name of a source's work or by timer. */
+  #untilMs: Map<unknown, number> | undefined;
+
+  /** Returns the next work at which a skip must stop. Call it only while no work is in progress. */
+  findNext(all: readonly Work[], nowMs: number): Work | undefined {
+    const idOf = ({ key, name }: Work): unknown => (typeof key === 'string' ? name : key);
+    const ids = all.flatMap(({ key, name, kind }) =>
+      kind === 'poll' && typeof key === 'string' ? name : [],
+    );
+    const polls = ids.toSorted().join();
+    // A poll that has ended has found something, and that counts as work.
+    if (this.#untilMs === undefined || polls !== this.#polls) {
+      const passive = all.filter(({ kind }) => kind !== undefined).sort((a, b) => a.inMs - b.inMs);
+      this.#untilMs = new Map(passive.map((one) => [idOf(one), nowMs + one.inMs + leadMs]));
+      this.#polls = polls;
+    }
+    let next: Work | undefined;
+    for (const one of all) {
+      const isStop = one.kind === undefined || nowMs + one.inMs <= (this.#untilMs.get(idOf(one)) ?? 0);
+      if (isStop && one.inMs > 0 && one.inMs < (next?.inMs ?? Infinity)) next = one;
+    }
+    if (next !== undefined && next.kind === undefined) this.#untilMs = undefined;
+    return next;
+  }
 }
 
 /** Has an entry for each `TestCluster` handle. It is for `steppedTest` and the library's own tests. */
@@ -116,8 +144,7 @@ export class TimeSkipper {
       });
     let seenMsByKey = new Map<unknown, number>();
     let [progressMs, next] = [simulation.nowMs, undefined as Work | undefined];
-    // When the last work ended that a poll could notice. It is undefined until the jump after such work.
-    let workedMs: number | undefined;
+    const stops = new PassiveStops();
     try {
       while (!isOver) {
         if (simulation.events > lastEvent)
@@ -131,28 +158,21 @@ export class TimeSkipper {
         if (this.#listNodes().some(({ serving }) => serving === undefined)) continue;
         const polled = await waitFor(patienceMs, this.#pollSources());
         if (isOver || !polled || !isSilent() || skippedMs !== this.#skippedMs) continue;
-        const clockMs = this.clock.monotonicMs();
-        const all = [...polled(), ...this.#listTimers(clockMs - (workedMs ?? clockMs))];
+        const all = [...polled(), ...this.#listTimers()];
         const { nowMs } = simulation;
         seenMsByKey = new Map(
           all.flatMap(({ key, isInProgress }) =>
             isInProgress ? [[key, seenMsByKey.get(key) ?? nowMs]] : [],
           ),
         );
-        for (const seenMs of seenMsByKey.values()) progressMs = Math.max(progressMs, seenMs);
-        next = all.reduce<Work | undefined>(
-          (first, one) => (one.inMs > 0 && one.inMs < (first?.inMs ?? Infinity) ? one : first),
-          undefined,
-        );
+        for (const { key, kind } of all)
+          if (kind === undefined) progressMs = Math.max(progressMs, seenMsByKey.get(key) ?? 0);
         if ([...seenMsByKey.values()].some((seenMs) => nowMs - seenMs < patienceMs)) continue;
+        next = stops.findNext(all, this.clock.monotonicMs());
         const jumpMs = Math.floor(Math.min((next?.inMs ?? Infinity) - leadMs, leftMs() - tailMs));
         if (jumpMs < Infinity) progressMs = nowMs;
         if (nowMs - progressMs > patienceMs) return;
-        if (jumpMs > 0 && jumpMs < Infinity) {
-          this.#jump(jumpMs);
-          workedMs ??= clockMs;
-        }
-        if (next?.isPassive === false) workedMs = undefined;
+        if (jumpMs > 0 && jumpMs < Infinity) this.#jump(jumpMs);
       }
     } finally {
       timer?.cancel();
@@ -224,22 +244,20 @@ export class TimeSkipper {
     );
     return () =>
       lists.flatMap(({ runtime, list }) =>
-        list.map(({ name, dueMs, isPassive = false }) => {
+        list.map(({ name, dueMs, kind }) => {
           const inMs = dueMs - runtime.wallMs();
-          return { key: `${name} ${dueMs}`, name, inMs, isInProgress: inMs <= 0, isPassive };
+          return { key: `${name} ${dueMs}`, name, inMs, isInProgress: inMs <= 0, kind };
         }),
       );
   }
 
-  /** Leaves out the polls that were set within the last `idleMs`, because they can't find anything new. */
-  #listTimers(idleMs: number): readonly Work[] {
+  #listTimers(): readonly Work[] {
     for (const timer of this.#timers) if (timer.runtime.isDead) this.#timers.delete(timer);
-    return [...this.#timers].flatMap((key) => {
-      const { kind, runtime, setMs, dueMs } = key;
-      const nowMs = runtime.monotonicMs() + this.#skippedMs;
-      if (kind === 'poll' && nowMs - setMs < idleMs) return [];
-      const inMs = Math.max(Number.MIN_VALUE, dueMs - nowMs);
-      return { key, name: `a ${kind}`, inMs, isInProgress: kind === 'timeout', isPassive: kind === 'poll' };
+    return Array.from(this.#timers, (key) => {
+      const { kind, runtime, dueMs } = key;
+      const inMs = Math.max(Number.MIN_VALUE, dueMs - runtime.monotonicMs() - this.#skippedMs);
+      const work = { key, name: `a ${kind}`, inMs, isInProgress: kind === 'timeout' };
+      return { ...work, kind: kind === 'poll' ? kind : undefined };
     });
   }
 
@@ -256,13 +274,7 @@ export class TimeSkipper {
         timer.cancel();
         timer = base.after(Math.max(0, pending.dueMs - monotonicMs()), fire);
       };
-      const pending: PendingTimer = {
-        runtime,
-        kind,
-        setMs: monotonicMs(),
-        dueMs: monotonicMs() + ms,
-        restart,
-      };
+      const pending: PendingTimer = { runtime, kind, dueMs: monotonicMs() + ms, restart };
       this.#timers.add(pending);
       return { cancel: () => (this.#timers.delete(pending), timer.cancel()) };
     };

@@ -8,12 +8,20 @@ const describedReceiversMax = 10;
 const listedReceiversMax = 100;
 
 /** The last two fields are those of a dead letter. */
-const parseContent = (content: Uint8Array) =>
-  JSON.parse(new TextDecoder().decode(content)) as {
-    readonly name?: string;
-    readonly receiver?: string;
-    readonly failure?: DeliveryFailure<Readonly<Record<string, unknown>>>;
-  };
+interface Content {
+  readonly name?: string;
+  readonly receiver?: string;
+  readonly failure?: DeliveryFailure<Readonly<Record<string, unknown>>>;
+}
+
+/** Returns undefined if a wrapper of the store has encrypted or compressed the content. */
+function parseContent(content: Uint8Array): Content | undefined {
+  try {
+    return JSON.parse(new TextDecoder().decode(content)) as Content;
+  } catch {
+    return undefined;
+  }
+}
 
 /** Returns false for dead letters, and for the requests that remove deduplication keys and replies hours later. */
 const isAwaited = ({ receiver }: QueueHead): boolean =>
@@ -42,7 +50,7 @@ export async function describeWaiting(queue: StateQueue): Promise<readonly strin
   const lines: string[] = [];
   for (const { receiver, count } of heads.slice(0, describedReceiversMax))
     for (const { content, sender, attempts } of await queue.read(receiver, { limit: 1, maxBytes: 1 })) {
-      const { name = 'cleanup' } = parseContent(content);
+      const { name = 'cleanup' } = parseContent(content) ?? { name: '?' };
       lines.push(
         `${receiver} has ${count} message(s). The oldest is "${name}" from ${sender}, with ${attempts} failed attempt(s).`,
       );
@@ -59,11 +67,12 @@ export async function describeDeadLetters(stores: readonly StateStore[]): Promis
     stores.flatMap(({ queue }) => queue?.read(deadLetterReceiver, all) ?? []),
   );
   return letters.flat().map(({ sender, content }) => {
-    const { name, receiver, failure } = parseContent(content);
+    const { name, receiver, failure } = parseContent(content) ?? {};
+    if (failure === undefined) return `a message from ${sender}, whose content the test can't read`;
     const reason =
-      failure?.reason === 'refused'
+      failure.reason === 'refused'
         ? `was refused with "${failure.name}" ${JSON.stringify(failure.details)}`
-        : `failed with ${failure?.code}: ${failure?.message}`;
+        : `failed with ${failure.code}: ${failure.message}`;
     return `"${name}" from ${sender} to ${receiver} ${reason}`;
   });
 }

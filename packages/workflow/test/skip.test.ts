@@ -4,6 +4,7 @@ import { defineApp } from '@actor/cluster';
 import { actor, ask, durable, message, protocol, restart, tell } from '@actor/core';
 import { sleepOn, testCluster } from '@actor/testkit';
 import { expect, test } from 'vitest';
+import { workflow, workflows } from '../src/index.ts';
 import { createTimedApp, timedErrors, timedEvents } from './timed-app.ts';
 
 const [hourMs, dayMs] = [3_600_000, 86_400_000];
@@ -86,4 +87,25 @@ test('the restart limit and the backoff of an actor count the time that a skip j
   const host = defineApp((cluster) => cluster.system.spawn(flaky));
   await testCluster({ host, standalone: true, expectedErrors: [/once a day/] }, (t) => t.skip(3.5 * dayMs));
   expect(startsMs.map((ms) => Math.floor((ms - startsMs[0]!) / hourMs))).toEqual([0, 25, 50, 75]);
+});
+
+test('a skip jumps over the retries of messages that wait for a full run, and delivers them once it has room', async () => {
+  const Reader = protocol('reader', { run: ask(), note: tell<string>() });
+  let endMs = Infinity;
+  const reader = workflow(Reader, async (run) => {
+    await run.sleep('away', 10 * dayMs);
+    for (let count = 0; count < 7; count++) await run.until('note');
+    await run.step('end', () => void (endMs = Date.now()));
+  });
+  const writer = durable(protocol('writer', { send: ask() }), {
+    on: { send: (ctx) => ctx.outbox(Reader, 'a').tell.note('x'.repeat(60_000)) },
+  });
+  const host = defineApp((cluster) => [workflows(cluster, reader), cluster.entities(writer)] as const);
+  await testCluster({ host, standalone: true, expectedErrors: [/too many messages/] }, async (t) => {
+    const [[readers, writers], startMs] = [t.app, t.now()];
+    await readers.get('a').start();
+    for (let count = 0; count < 7; count++) await writers.get('a').ask.send();
+    await t.skip(12 * dayMs, { eventsMax: 5_000 });
+    expect(endMs - startMs - 10 * dayMs).toBeLessThan(60_000);
+  });
 });

@@ -12,8 +12,11 @@ export interface DueWork {
   readonly name: string;
   /** The time on the process's wall clock. Work that is overdue counts as being in progress. */
   readonly dueMs: number;
-  /** True if the work changes nothing that a poll could find. */
-  readonly isPassive?: boolean | undefined;
+  /**
+   * A `poll` repeats under the same name until other work has changed what it finds. A `passivation` changes nothing that
+   * a poll could find. A skip stops for either only if it was pending when other work ended.
+   */
+  readonly kind?: 'poll' | 'passivation' | undefined;
 }
 
 /** A part of a node that finds its work by polling. */
@@ -27,7 +30,7 @@ export interface DueWorkSource {
 export interface TimeSkipping {
   readonly applicationClock: TimerClock;
   readonly timeoutClock: TimerClock;
-  /** A skip stops at a timer of this clock only if other work has happened since it was set. */
+  /** A skip stops at a timer of this clock only if it was pending when other work ended. */
   readonly pollClock: TimerClock;
   /** The sources of the process. A source removes itself when it stops. */
   readonly sources: Set<DueWorkSource>;
@@ -55,7 +58,7 @@ export function asHousekeeping<F extends () => unknown>(callback: F): F {
 /** Returns the clock for an actor's timer. */
 export function timerClockOf(
   runtime: Runtime,
-  timer: { readonly body: object; readonly isPoll?: boolean },
+  timer: { readonly body: object; readonly isPoll?: boolean | undefined },
 ): TimerClock {
   const skipping = timeSkippings.get(runtime);
   if (skipping === undefined || housekeepingCallbacks.has(timer.body)) return runtime;

@@ -46,14 +46,16 @@ export class IdleScan {
     timeSkippings.get(this.#runtime)?.sources.delete(this);
   }
 
-  /** Returns the time by which a scan has passivated the next entity. A test uses it to skip time. */
+  /** Returns the times by which a scan has passivated the first and the last entity. A test uses them to skip time. */
   listDueWork(): readonly DueWork[] {
-    let usedMs = Infinity;
+    let [firstMs, lastMs] = [Infinity, -Infinity];
     for (const { activations } of this.#shards.all())
-      for (const one of activations.values()) if (!one.isBusy) usedMs = Math.min(usedMs, one.lastUsedMs);
-    const inMs =
-      usedMs + this.#passivateAfterMs * (1 + 1 / idleScansPerTimeout) - this.#runtime.monotonicMs();
-    return inMs > 0 ? [{ name: 'a passivation', isPassive: true, dueMs: this.#runtime.wallMs() + inMs }] : [];
+      for (const { isBusy, lastUsedMs } of activations.values())
+        if (!isBusy) [firstMs, lastMs] = [Math.min(firstMs, lastUsedMs), Math.max(lastMs, lastUsedMs)];
+    const afterMs = this.#passivateAfterMs * (1 + 1 / idleScansPerTimeout) - this.#runtime.monotonicMs();
+    return [firstMs + afterMs, lastMs + afterMs]
+      .filter((inMs) => inMs > 0 && inMs < Infinity)
+      .map((inMs) => ({ name: 'a passivation', kind: 'passivation', dueMs: this.#runtime.wallMs() + inMs }));
   }
 
   onSkipped(ms: number): void {

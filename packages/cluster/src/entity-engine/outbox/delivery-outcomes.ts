@@ -27,7 +27,7 @@ export interface OutcomeOwner {
 /** The ways in which an outcome affects what the inbox reads next. */
 interface InboxControl {
   readAgain(source: string): void;
-  blockSender(source: string, sender: string, dueMs: number): void;
+  blockSender(source: string, sender: string, dueMs: number, attempts: number): void;
   admitStartOf(sender: string): void;
 }
 
@@ -126,7 +126,7 @@ export class DeliveryOutcomes {
       .queueOf(source)
       .update(receiver, [{ kind: 'postpone', sequence, id, attempts, dueMs }]);
     this.#context.localFailures.add(id, dueMs);
-    this.#inbox.blockSender(source, message.sender, dueMs);
+    this.#inbox.blockSender(source, message.sender, dueMs, attempts);
     return this.#leaveInQueue(source);
   }
 

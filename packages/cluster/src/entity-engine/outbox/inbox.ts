@@ -8,7 +8,7 @@
 // - A single loop reads and delivers, so no other reader can consume a message after the loop has read it.
 
 import { ActorError, type Timer } from '@actor/core';
-import { applicationClockOf, type QueuedAsk, queuedAskName } from '@actor/core/internal';
+import { type QueuedAsk, queuedAskName, timerClockOf } from '@actor/core/internal';
 import type { MessageContent, QueuedMessage } from '@actor/core/plugin';
 import { BlockedSenders, blockedSendersMax } from './blocked-senders.ts';
 import { DeliveryOutcomes, type OutcomeOwner, toActorError } from './delivery-outcomes.ts';
@@ -68,13 +68,18 @@ export class Inbox {
   #sendersToOvertake: ReadonlySet<string> | undefined;
   #overtaking: Overtaking | undefined;
   #hasWarnedOfBlockedInbox = false;
+  /** True until a message has used up an attempt. Until then, the retries only wait for the end of an outage. */
+  #isPoll = true;
 
   constructor(context: EntityTypeOutbox, owner: InboxOwner) {
     this.#context = context;
     this.#owner = owner;
     this.#outcomes = new DeliveryOutcomes(context, owner, {
       readAgain: (source) => this.#sourcesToRead.add(source),
-      blockSender: (source, sender, dueMs) => this.#blockedSendersOf(source).block(sender, dueMs),
+      blockSender: (source, sender, dueMs, attempts) => {
+        this.#isPoll &&= attempts === 0;
+        this.#blockedSendersOf(source).block(sender, dueMs);
+      },
       admitStartOf: (sender) => this.#getOvertaking().admitStartOf(sender),
     });
   }
@@ -299,6 +304,7 @@ export class Inbox {
   #admitRetry(message: QueuedMessage, blocked: BlockedSenders): boolean {
     const { runtime, localFailures } = this.#context;
     const mustWait = !isDue(message, runtime.wallMs()) && !localFailures.allowsExtraAttempt(message);
+    this.#isPoll &&= message.attempts === 0;
     if (!mustWait && blocked.mayRetry) return true;
     blocked.block(message.sender, mustWait ? message.dueMs : undefined);
     return false;
@@ -310,7 +316,7 @@ export class Inbox {
     const waitMs = this.#blockedSendersOf(source).waitMs(runtime.wallMs());
     if (waitMs === Infinity) return;
     this.#sourcesToRetry.add(source);
-    const clock = applicationClockOf(runtime);
+    const clock = timerClockOf(runtime, { body: this, isPoll: this.#isPoll });
     const atMs = clock.monotonicMs() + waitMs;
     if (
       !this.#owner.acceptsMessages() ||

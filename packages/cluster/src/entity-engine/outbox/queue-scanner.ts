@@ -10,6 +10,7 @@ import { isCleanupDue } from '../collections/item-cleanup.ts';
 import { deadLetterReceiver } from './message-codec.ts';
 import { isProbe } from './probe-cleanup.ts';
 import { isNonEntityKey, parseEntityKey } from '../persistence/entity-key.ts';
+import { pageMaxBytes } from './queue-page.ts';
 import { outageDelayMaxMs } from './retry-policy.ts';
 import {
   nextCursorInScanShare,
@@ -135,13 +136,20 @@ export class QueueScanner {
     timeSkippings.get(runtime)?.sources.delete(this);
   }
 
-  /** Resolves with the oldest message of each entity. A test uses it to skip time. */
+  /** Resolves with the oldest message of each entity, and the retries behind it. A test uses them to skip time. */
   async listDueWork(): Promise<readonly DueWork[]> {
-    const work: DueWork[] = [];
+    const [{ queue }, work] = [this.#options.store, [] as DueWork[]];
     for (let after: string | undefined = ''; after !== undefined;) {
-      const heads = await this.#options.store.queue.heads(after, queueHeadsPerPage, { countMax: 1 });
-      for (const { receiver, id, dueMs } of heads)
-        if (!isNonEntityKey(receiver)) work.push({ name: `the outbox message ${id} for ${receiver}`, dueMs });
+      const heads = await queue.heads(after, queueHeadsPerPage, { countMax: 1 });
+      for (const head of heads.filter(({ receiver }) => !isNonEntityKey(receiver))) {
+        const page = { limit: quickCountMax, maxBytes: pageMaxBytes };
+        const retries = head.dueMs > 0 ? await queue.read(head.receiver, page) : [];
+        const nameOf = (id: string): string => `the outbox message ${id} for ${head.receiver}`;
+        if (retries[0]?.id !== head.id) work.push({ name: nameOf(head.id), dueMs: head.dueMs });
+        // A message that was postponed without an attempt waits for the end of an outage.
+        for (const { id, dueMs, attempts } of retries)
+          if (dueMs > 0) work.push({ name: nameOf(id), dueMs, kind: attempts === 0 ? 'poll' : undefined });
+      }
       after = heads[queueHeadsPerPage - 1]?.position;
     }
     return work;

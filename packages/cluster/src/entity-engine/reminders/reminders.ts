@@ -83,7 +83,7 @@ export class Reminders implements EntityRemindersContext {
   }
 
   async listDueWork(): Promise<readonly DueWork[]> {
-    const work = await this.stores.index.listDueWork();
+    const work = await this.stores.index.listDueWork(this.options.config.hooks?.pollReminder);
     this.#listedDueMs = work.reduce((first, { dueMs }) => Math.min(first, dueMs), Infinity);
     return work;
   }
