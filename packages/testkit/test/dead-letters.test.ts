@@ -5,6 +5,7 @@ import { defineApp } from '@actor/cluster';
 import { ask, durable, protocol, refuse, tell } from '@actor/core';
 import { expect, test } from 'vitest';
 import { type TestCluster, testCluster } from '../src/index.ts';
+import { describeDeadLetters } from '../src/waiting-messages.ts';
 
 const Wallet = protocol('wallet', {
   send: ask<{ to: string; cents: number }>(),
@@ -51,4 +52,11 @@ test('the failure of an assertion names the dead letter that may explain it', as
   });
   await expect(run).rejects.toThrow('the money is missing');
   await expect(run).rejects.toThrow(letterTo('bob'));
+});
+
+test('a dead letter that a wrapper of the store has encrypted is named by its sender', async () => {
+  const queue = { read: async () => [{ sender: 'wallet/ada', content: Uint8Array.of(1, 200, 7) }] };
+  expect(await describeDeadLetters([{ queue } as never])).toEqual([
+    "a message from wallet/ada, whose content the test can't read",
+  ]);
 });

@@ -3,9 +3,8 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type RehearsalOptions, rehearse } from '@actor/testkit';
+import { rehearse } from '@actor/testkit';
 import { expect, onTestFinished, test } from 'vitest';
-import { jumpClocks } from '../../../packages/testkit/test/clock-jump.ts';
 import type { Environment } from '../data/application.ts';
 import { hostBank } from '../data/host-bank.ts';
 import { exportBank } from '../data/write-export.ts';
@@ -17,11 +16,13 @@ async function expectRehearsal(readExport: (folder: string) => Uint8Array | Prom
   const file = join(folder, 'bank.jsonl');
   writeFileSync(file, await readExport(folder));
   const environment: Environment = { version: 3, calls: [] };
-  const host: RehearsalOptions<unknown>['host'] = (cluster, store) => hostBank(cluster, store, environment);
-  // The export has queued requests to cancel two runs.
-  const options = { host, file, skipMs: 0, expectedCancellations: ['cruise.called off'] };
-  // The longest sleep takes two days, which are slow to simulate with this data.
-  const { tried } = await rehearse(options, (cluster) => jumpClocks(cluster, 172_800_000));
+  const { tried } = await rehearse({
+    host: (cluster, store) => hostBank(cluster, store, environment),
+    file,
+    // The longest sleep takes two days, and the export has queued requests to cancel two runs.
+    skipMs: 172_800_000,
+    expectedCancellations: ['cruise.called off'],
+  });
   expect(tried.runs).toBeGreaterThan(20);
   expect(environment.calls.map(({ name }) => name)).toEqual(
     expect.arrayContaining(['running work', 'sleeping work', 'queued print']),

@@ -6,16 +6,9 @@ import { formatReport } from '../../../testkit/src/rehearsal/report.ts';
 import { exportAfter, failureOf } from './exports.int.ts';
 import { fillGym, gym, type Mistake } from './gym.ts';
 
-/** These mistakes show at once, and cause retries for as long as the rehearsal lasts. */
-const retried: readonly unknown[] = [
-  'a queue is renamed',
-  'queued inputs lack a new field',
-  "a total's value becomes a fraction",
-];
-
 async function rehearseWith(mistake?: Mistake) {
   const file = await exportAfter(gym().host, fillGym);
-  return rehearse({ ...gym(mistake), file, skipMs: retried.includes(mistake) ? 0 : 11 * 86_400_000 });
+  return rehearse({ ...gym(mistake), file, skipMs: 11 * 86_400_000 });
 }
 
 test('the unchanged gym passes, and the report shows one fee for each member', async () => {
