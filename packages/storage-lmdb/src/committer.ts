@@ -5,7 +5,7 @@
 import type { ActorError, Runtime } from '@actor/core';
 import { storageError } from '@actor/core/plugin';
 
-import type { LmdbFile } from './lmdb-file.ts';
+import { type LmdbFile, smallCommitBytes } from './lmdb-file.ts';
 
 interface Submission<Change> {
   readonly change: Change;
@@ -38,6 +38,8 @@ export interface CommitterOptions<Change> {
    * reserved for recovering from a full disk.
    */
   readonly freesSpace: (change: Change) => boolean;
+  /** Whether a change may be committed after an earlier one was rejected. */
+  readonly areIndependent: boolean;
 }
 
 /**
@@ -87,34 +89,51 @@ export class Committer<Change> {
   }
 
   async #runCommitLoop(): Promise<void> {
-    const { file, prepare, freesSpace } = this.#options;
+    // The changes of a batch that doesn't fit are committed one at a time, so that each deletion fits into the reserve.
+    let singleCount = 0;
     while (this.#queue.length > 0) {
-      const batch = this.#queue.splice(0, changesPerCommitMax);
-      const bytes = batch.reduce((sum, submission) => sum + submission.bytes, 0);
+      const batch = this.#queue.slice(0, singleCount > 0 ? 1 : changesPerCommitMax);
+      singleCount -= 1;
       try {
-        const changes = batch.map(({ change }) => change);
-        const { scatteredRecords, store } = prepare(changes);
-        const copiedBytes = changes.every(freesSpace) ? 0 : file.estimateCopyOnWriteBytes(scatteredRecords);
-        // Reserve twice the size of the changes, because LMDB's pages are never completely full.
-        await file.reserve(2 * bytes + copiedBytes + (changes.some(freesSpace) ? 0 : deletionReserveBytes));
-        let durable = (): void => {};
-        await file.commit(() => void (durable = store()));
-        durable();
-      } catch (error) {
-        this.#rejectAll(storageError(error, 'writing'), batch);
-        continue;
+        await this.#commit(batch);
+        for (const { bytes, resolve } of this.#queue.splice(0, batch.length)) {
+          this.#pendingBytes -= bytes;
+          resolve();
+        }
+      } catch (cause) {
+        const error = storageError(cause, 'writing');
+        if (error.code === 'ACTOR_STORAGE_FULL' && batch.length > 1) singleCount = batch.length;
+        else this.#reject(error);
       }
-      this.#pendingBytes -= bytes;
-      for (const { resolve } of batch) resolve();
     }
     this.#commitLoopPromise = undefined;
   }
 
-  #rejectAll(error: ActorError, batch: readonly Submission<Change>[]): void {
-    const rejected = [...batch, ...this.#queue];
-    this.#queue = [];
-    this.#pendingBytes = 0;
+  async #commit(batch: readonly Submission<Change>[]): Promise<void> {
+    const { file, prepare, freesSpace } = this.#options;
+    const [changes, sizes] = [batch.map(({ change }) => change), batch.map(({ bytes }) => bytes)];
+    const { scatteredRecords, store } = prepare(changes);
+    const usesReserve = changes.length === 1 && changes.every(freesSpace);
+    const extraBytes = usesReserve
+      ? smallCommitBytes
+      : file.estimateCopyOnWriteBytes(scatteredRecords) + deletionReserveBytes;
+    // Reserve twice the size of the changes, because LMDB's pages are never completely full.
+    await file.reserve(2 * sizes.reduce((sum, bytes) => sum + bytes) + extraBytes, Math.max(...sizes));
+    let durable = (): void => {};
+    await file.commit(() => void (durable = store()));
+    durable();
+  }
+
+  /** Rejects the first change and those behind it. On a full disk, independent changes that free space stay. */
+  #reject(error: ActorError): void {
+    const { areIndependent, freesSpace } = this.#options;
     if (error.code !== 'ACTOR_STORAGE_FULL') this.#fatalError = error;
-    for (const { reject } of rejected) reject(error);
+    const keepsSome = areIndependent && this.#fatalError === undefined;
+    this.#queue = this.#queue.filter(({ change, bytes, reject }, at) => {
+      if (at > 0 && keepsSome && freesSpace(change)) return true;
+      this.#pendingBytes -= bytes;
+      reject(error);
+      return false;
+    });
   }
 }

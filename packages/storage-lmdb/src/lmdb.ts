@@ -190,6 +190,7 @@ export class LmdbStorage implements LogStorage {
         store: () => storeWrites(file, content.groups, appends.flat()),
       }),
       freesSpace: (writes) => writes.some(freesSpace),
+      areIndependent: false,
     });
     return { ...logs, committer };
   }

@@ -90,8 +90,11 @@ test('entities that are only read share a commit, and stay fenced after it', asy
 
 test('an entity stays fenced if the disk is too full to store its owner', async () => {
   await store.load('cart/7', 2);
-  vi.spyOn(LmdbFile.prototype, 'reserve').mockRejectedValueOnce(storageFull('the test has filled the disk'));
+  const reserve = vi
+    .spyOn(LmdbFile.prototype, 'reserve')
+    .mockRejectedValue(storageFull('the test has filled the disk'));
   await expect(loadOthers(100)).rejects.toMatchObject({ code: 'ACTOR_STORAGE_FULL' });
+  reserve.mockRestore();
   await expect(store.delete('cart/7', { epoch: 1, version: 2 })).rejects.toMatchObject(lost);
 });
 

@@ -103,8 +103,9 @@ async function commitTo(
   copiedBytes: number,
 ): Promise<void> {
   const bytes = changes.reduce((sum, { key, record }) => sum + key.length + (record?.length ?? 0), 0);
+  const recordMaxBytes = changes.reduce((max, { record }) => Math.max(max, record?.length ?? 0), 0);
   // Reserve twice the size of the changes, because LMDB's pages are never completely full.
-  await file.reserve(2 * bytes + copiedBytes);
+  await file.reserve(2 * bytes + copiedBytes, recordMaxBytes);
   await file.commit(() => {
     for (const { key, record } of changes) {
       if (record === undefined) file.remove(key);
