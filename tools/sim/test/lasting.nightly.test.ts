@@ -91,3 +91,13 @@ test.each([
   const size = { ...choices, nodes: 3, deploy: true };
   expect((await simulateLasting({ simulation: 'lasting', seed: 1, size })).failure).toBeUndefined();
 });
+
+test.each(['store-leader', 'all'])(
+  'a replica waits for space while the disk of %s is full',
+  async (victim) => {
+    const size = { fault: 'full-replica', nodes: 3, victim, faultsMs: 60_000 };
+    const { failure, story } = await simulateLasting({ simulation: 'lasting', seed: 1, size, isTold: true });
+    expect(story).toContainEqual(expect.stringContaining('the replica resumes once it has space'));
+    expect(failure).toBeUndefined();
+  },
+);

@@ -155,6 +155,11 @@ function diskFault(target: Target, disk: 'log' | 'replica'): Injection {
     }
     slow(0);
   };
+  if (plan.fault === 'full-replica')
+    return steady(target, () => {
+      for (const { disks } of victims) disks.replica.faults.setFull(true);
+      return () => victims.forEach(({ disks }) => disks.replica.faults.setFull(false));
+    });
   if (plan.fault === `stalled-${disk}`) return { hold: () => freeze(plan.faultMs) };
   if (plan.fault === `slow-${disk}`) {
     const syncMs = random.pick(syncDelaysMs);

@@ -39,6 +39,7 @@ const partByFault = {
   'slow-replica': 'replica',
   'stalled-replica': 'replica',
   'hiccuping-replica': 'replica',
+  'full-replica': 'replica',
   'slow-join': 'copy',
   'leaderless-stops': 'leader',
   'full-store': 'limit',
@@ -166,21 +167,23 @@ function defaultMsOf(fault: FaultName): number {
   return isLoad(fault) || isBusy(fault) || hasNoVictim(fault) ? 60_000 : 300_000;
 }
 
-/** The faults without a victim, each with the lowest number that draws it. */
+/** The faults that are drawn by themselves, each with the lowest number that draws it. */
 const drawnFrom = [
   ['slow-join', 0.94],
   ['leaderless-stops', 0.9],
   ['full-store', 0.82],
   ['fan-out', 0.74],
+  ['full-replica', 0.71],
 ] as const;
 
-/** Narrows the possible faults down to the loads, the read-only database, busy nodes, one without a victim, or all others. */
+/** Narrows the possible faults down to the loads, the read-only database, busy nodes, a single fault, or all others. */
 function drawFamily(random: RandomStream, possible: readonly FaultName[]): readonly FaultName[] {
   const loads = possible.filter(isLoad);
   const readOnly = possible.filter((fault) => fault === 'read-only-database');
   const busy = possible.filter(isBusy);
   const others = possible.filter(
-    (fault) => ![...loads, ...readOnly, ...busy].includes(fault) && !hasNoVictim(fault),
+    (fault) =>
+      ![...loads, ...readOnly, ...busy].includes(fault) && !drawnFrom.some(([single]) => single === fault),
   );
   const drawn = random.next();
   const family = drawn < 0.16 ? loads : drawn < 0.21 ? readOnly : drawn < 0.33 ? busy : others;

@@ -22,6 +22,7 @@ const totalFaults: readonly FaultName[] = [
   'no-receive-database',
   'read-only-database',
   'stalled-replica',
+  'full-replica',
 ];
 
 export interface Sample {
@@ -62,6 +63,8 @@ export function judge(history: History): readonly Problem[] {
   requireReady('ready after recovery', between(samples, recoveredMs));
   // An isolated leader may give up, and its calls may fail. The stops check their own outcome.
   if (plan.part === 'leader') return problems;
+  // Every node reports its full disk.
+  if (plan.fault === 'full-replica' && plan.victim === 'all') return problems;
   if (plan.fault === 'slow-join') requireSuccess('calls during a join', between(calls, 0, recoveredMs));
   if (plan.fault === 'fan-out') requireSuccess('calls beside a fan-out', between(calls, 0, recoveredMs));
   if (plan.fault === 'full-store')

@@ -79,6 +79,7 @@ export class Node implements FaultyNode {
   #rate = 1;
   /** Whether the schedule has injected a disk failure, which allows the process to fail. */
   #isFailing = false;
+  #wasFull = false;
 
   constructor(options: NodeOptions) {
     this.nodeId = options.nodeId;
@@ -258,7 +259,7 @@ export class Node implements FaultyNode {
   /** Fills the disk, and returns a function that frees the space again. */
   fillDisk(): () => void {
     const { faults } = this.#disk;
-    this.#isFailing = true;
+    this.#wasFull = true;
     faults.setFull(true);
     return () => faults.setFull(false);
   }
@@ -322,10 +323,11 @@ export class Node implements FaultyNode {
       (isActorError(error, 'ACTOR_STORAGE_CORRUPT') || isActorError(error, 'ACTOR_STORAGE_FOREIGN')) &&
       this.#member.isDamaged;
     // Disk damage may also delete a file that is being created.
-    const isExpected =
-      (this.#isFailing || this.#member.isDamaged) &&
-      (isActorError(error, 'ACTOR_STORAGE_IO') || isActorError(error, 'ACTOR_STORAGE_FULL'));
-    if (!isCorrupt && !isExpected) fail(`${this.nodeId} ${what}: ${describeError(error)}`);
+    const isExpected = (this.#isFailing || this.#member.isDamaged) && isActorError(error, 'ACTOR_STORAGE_IO');
+    // A full disk may prevent a start, but a running node waits for space.
+    const isTooFull =
+      this.#wasFull && what === 'could not start' && isActorError(error, 'ACTOR_STORAGE_FULL');
+    if (!isCorrupt && !isExpected && !isTooFull) fail(`${this.nodeId} ${what}: ${describeError(error)}`);
     simulation.after(restartDelayMs, () => {
       if (this.#process !== process) return;
       if (isCorrupt) this.wipe();
