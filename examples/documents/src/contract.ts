@@ -19,8 +19,9 @@ export interface VersionInfo {
 }
 
 export interface DocumentInfo extends DocumentEntry {
-  /** Counts the changes of the title and the access. A change names the revision that it is based on. */
-  readonly revision: number;
+  /** These count the changes of the title and of the access. A change names the revision that it is based on. */
+  readonly titleRevision: number;
+  readonly accessRevision: number;
   readonly linkAccess: Access;
   readonly members: readonly { readonly user: string; readonly role: Role | 'none' }[];
   readonly versions: readonly VersionInfo[];

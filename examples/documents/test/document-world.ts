@@ -10,7 +10,7 @@ interface World {
   readonly cluster: TestCluster<Handles>;
   readonly deploy: () => Promise<unknown>;
   readonly as: (user: string) => ActorRef<typeof Document>;
-  readonly open: (user: string, node?: number) => SimulatedEditor;
+  readonly open: (user: string, node?: number, protocol?: string) => SimulatedEditor;
 }
 
 /** Ada owns the document, Bob may edit it, and Eve may read it. */
@@ -24,8 +24,10 @@ export function withDocument(
     await as('ada').ask.create('Notes');
     await as('ada').ask.share({ user: 'bob', access: 'editor' });
     await as('ada').ask.share({ user: 'eve', access: 'reader' });
-    const open = (subject: string, node = 1) =>
-      new SimulatedEditor(() => connect(node, ({ documents }) => ({ entity: documents.get('a'), subject })));
+    const open = (subject: string, node = 1, protocol?: string) =>
+      new SimulatedEditor(() =>
+        connect(node, ({ documents }) => ({ entity: documents.get('a'), subject, protocol })),
+      );
     await body({ cluster, deploy: () => cluster.deploy(host), as, open });
   });
 }

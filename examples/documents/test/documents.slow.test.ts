@@ -3,7 +3,7 @@ import { withHeaders } from '@actor/core';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import * as Y from 'yjs';
 import { seeds } from '../../../packages/testkit/test/seeds.ts';
-import { documentMaxBytes } from '../src/contract.ts';
+import { documentMaxBytes, piecesProtocol } from '../src/contract.ts';
 import { flushFrame, updateFrame } from '../src/server/frames.ts';
 import { saveVersion } from '../src/server/versions.ts';
 import { withDocument } from './document-world.ts';
@@ -60,17 +60,59 @@ test("a user's list follows joins, renames and the deletion, which also closes t
 
 test('a change that the network has delayed does not undo a later one', () =>
   withDocument(async ({ as }) => {
-    const { ask } = withHeaders(as('ada'), { revision: String((await as('ada').ask.info()).revision) });
+    const { accessRevision, titleRevision } = await as('ada').ask.info();
+    const { ask } = withHeaders(as('ada'), { revision: String(accessRevision) });
+    const rename = (title: string) =>
+      withHeaders(as('ada'), { revision: String(titleRevision) }).ask.rename(title);
     await ask.share({ user: 'bob', access: 'editor' });
+    await rename('New');
     for (const late of [
       ask.share({ user: 'bob', access: 'none' }),
       ask.shareLink('editor'),
-      ask.rename('Old'),
+      rename('Old'),
     ].map((call) => call.catch((error: unknown) => error)))
       expect(await late).toMatchObject({ refusal: { name: 'outdated' } });
   }));
 
-test('removed members leave room for others, and only the latest 200 are remembered', () =>
+test("an editor's renames don't hold up the owner's change of access", () =>
+  withDocument(async ({ as }) => {
+    const { accessRevision } = await as('ada').ask.info();
+    await as('bob').ask.rename('Mine');
+    await withHeaders(as('ada'), { revision: String(accessRevision) }).ask.share({
+      user: 'bob',
+      access: 'none',
+    });
+    await expect(as('bob').ask.info()).rejects.toMatchObject({ refusal: { name: 'forbidden' } });
+  }));
+
+test('a repeated request for a stored version succeeds without saving it again', () =>
+  withDocument(async ({ as }) => {
+    const outline = Y.encodeStateAsUpdate(new Y.Doc());
+    await saveVersion(as('bob'), 'one', outline);
+    // A reader can't save a version, so only an answer from the list of versions succeeds.
+    await as('ada').ask.share({ user: 'bob', access: 'reader' });
+    expect(await saveVersion(as('bob'), 'one', outline)).toBe('saved');
+  }));
+
+test('a client that joins pieces gets a large document as one update, and any other as several', () =>
+  withDocument(
+    async ({ cluster, open }) => {
+      const ada = open('ada');
+      await cluster.sleep(500);
+      for (let count = 0; count < 3; count++) imagesOf(ada).push([bytesOf(200_000)]);
+      await cluster.sleep(2_000);
+      const counts = [open('bob', 1, piecesProtocol), open('bob')].map((editor) => {
+        const lengths: number[] = [];
+        editor.doc.on('update', () => lengths.push(imagesOf(editor).length));
+        return lengths;
+      });
+      await cluster.sleep(2_000);
+      expect(counts).toEqual([[3], [1, 2, 3]]);
+    },
+    { seeds: 1 },
+  ));
+
+test('removed members leave room for others, and stay locked out however many they are', () =>
   withDocument(
     async ({ as }) => {
       const { ask } = as('ada');
@@ -83,6 +125,12 @@ test('removed members leave room for others, and only the latest 200 are remembe
       await ask.share({ user: 'joe', access: 'reader' });
       const { members } = await ask.info();
       expect([members.length, members[1]]).toEqual([400, { user: 'bob', role: 'none' }]);
+      await ask.share({ user: 'joe', access: 'none' });
+      await ask.shareLink('editor');
+      for (const user of ['gone-0', 'bob', 'joe'])
+        await expect(as(user).ask.join()).rejects.toMatchObject({ refusal: { name: 'forbidden' } });
+      await ask.share({ user: 'gone-0', access: 'reader' });
+      await as('gone-0').ask.join();
     },
     { seeds: 1 },
   ));

@@ -28,7 +28,7 @@ test('loading and opening a document neither parses nor copies its images', () =
   onTestFinished(() => parse.mockRestore());
   applySnapshot(loaded, snapshot);
   expect(parse.mock.calls.filter(([json]) => json.length > 100)).toHaveLength(0);
-  const copied = missingUpdatesFrames(loaded, Uint8Array.of(0))
+  const copied = missingUpdatesFrames(splitDocument(loaded, Uint8Array.of(0)))
     .flat(2)
     .filter(({ buffer }) => buffer !== snapshot.buffer);
   expect(Buffer.concat(copied).length).toBeLessThan(500);

@@ -139,6 +139,24 @@ describe.skipIf(!hasChromium)('the page', { timeout: 200_000 }, () => {
     expect(await ben.page.locator('#editor img').count()).toBe(2);
   });
 
+  test('a message about a failure goes away when the user repeats the action, and not before', async () => {
+    const { page } = await owner();
+    await pasteFile(page, 100, 'application/pdf');
+    await page.click('#save');
+    await page.waitForSelector('#versions button');
+    expect(await page.isVisible('#message')).toBe(true);
+    await pasteFile(page, 100);
+    await page.waitForSelector('#editor img');
+    expect(await page.isVisible('#message')).toBe(false);
+
+    await page.route(/versions\?id=/, (route) => route.abort(), { times: 1 });
+    await page.click('#versions button');
+    await waitForText(page, '#message', 'could not be loaded');
+    await page.click('#versions button');
+    await page.waitForSelector('#version[open]');
+    expect(await page.isVisible('#message')).toBe(false);
+  });
+
   test('a full document says how to go on, and that works', async () => {
     const [ann, ben] = await pair();
     ben.link.cut();

@@ -36,8 +36,17 @@ export function onSingleClick(id: string, handle: () => void): void {
   byId(id).addEventListener('click', ({ detail }) => detail > 1 || handle());
 }
 
-/** Says why something that the user asked for didn't happen. The message stays until the user closes it. */
-export function showMessage(text: string): void {
+type Action = 'paste' | 'saveVersion' | 'viewVersion';
+let failedAction: Action | undefined;
+
+/** Call it when the user starts an action, so that the message of an earlier attempt isn't taken for this one's. */
+export function clearMessageOf(action: Action): void {
+  if (failedAction === action) showMessage('');
+}
+
+/** Says why something that the user asked for didn't happen, until the user closes the message or repeats the action. */
+export function showMessage(text: string, action?: Action): void {
+  failedAction = action;
   byId('message-text').textContent = text;
   byId('message').hidden = text === '';
 }

@@ -7,12 +7,13 @@ import Clipboard from 'quill/modules/clipboard.js';
 import Uploader from 'quill/modules/uploader.js';
 import { documentMaxBytes } from '../contract.ts';
 import { Delta } from './delta.ts';
-import { showMessage } from './dom.ts';
+import { clearMessageOf, showMessage } from './dom.ts';
 
 export const imageTypes = ['image/png', 'image/jpeg', 'image/gif', 'image/webp', 'image/avif'];
 /** Pasting leaves the rest of the limit for typing, and for what Yjs adds. */
 const pastedMaxBytes = documentMaxBytes - 2 * 2 ** 20;
 
+const explain = (text: string): void => showMessage(text, 'paste');
 const imageOf = ({ insert }: Op): string => (insert as { image?: string } | undefined)?.image ?? '';
 const bytesOf = ({ ops }: Delta): number =>
   ops.reduce(
@@ -26,7 +27,7 @@ function checkRoom(quill: Quill, range: Range, bytes: number): boolean {
   const freeBytes =
     pastedMaxBytes - bytesOf(quill.getContents()) + bytesOf(quill.getContents(range.index, range.length));
   if (bytes > freeBytes)
-    showMessage(
+    explain(
       `Nothing was inserted: it would take ${megabytes(bytes)}, and this document has room for ${megabytes(freeBytes)}. ` +
         'Use a smaller image, delete other images, or continue in a new document.',
     );
@@ -41,15 +42,14 @@ function replace(quill: Quill, range: Range, inserted: Delta): void {
 
 export class CheckingClipboard extends Clipboard {
   override onPaste(range: Range, data: { text?: string; html?: string }): void {
+    clearMessageOf('paste');
     const all: Delta = this.convert(data, this.quill.getFormat(range.index));
     // The page loads nothing from other sites, which would learn who reads the document.
     const pasted = new Delta(
       all.filter((op) => typeof op.insert === 'string' || imageOf(op).startsWith('data:image/')),
     );
     if (pasted.length() < all.length())
-      showMessage(
-        'An image or video that links to a website was left out. Save the image, and insert its file.',
-      );
+      explain('An image or video that links to a website was left out. Save the image, and insert its file.');
     if (pasted.length() > 0 && checkRoom(this.quill, range, bytesOf(pasted)))
       replace(this.quill, range, pasted);
   }
@@ -60,11 +60,12 @@ export class CheckingUploader extends Uploader {
   generation = 0;
 
   override upload(range: Range, list: FileList | File[]): void {
+    clearMessageOf('paste');
     const files = Array.from(list);
     if (!this.quill.isEnabled())
-      return showMessage('Nothing was inserted, because you can’t edit this document now.');
+      return explain('Nothing was inserted, because you can’t edit this document now.');
     if (files.length === 0 || files.some(({ type }) => !imageTypes.includes(type)))
-      return showMessage('Nothing was inserted. Use the file of a PNG, JPEG, GIF, WebP or AVIF image.');
+      return explain('Nothing was inserted. Use the file of a PNG, JPEG, GIF, WebP or AVIF image.');
     // A data URL takes four bytes for every three.
     if (
       !checkRoom(
@@ -79,8 +80,8 @@ export class CheckingUploader extends Uploader {
       (images) =>
         generation === this.generation && this.quill.isEnabled()
           ? replace(this.quill, range, new Delta(images.map((image) => ({ insert: { image } }))))
-          : showMessage('The image was not inserted, because its document was closed first.'),
-      () => showMessage('Nothing was inserted, because the image could not be read.'),
+          : explain('The image was not inserted, because its document was closed first.'),
+      () => explain('Nothing was inserted, because the image could not be read.'),
     );
   }
 }

@@ -5,7 +5,7 @@ import * as Y from 'yjs';
 import type { DocumentInfo, Role } from '../contract.ts';
 import { pause, RejectedError, request, untilAnswered } from './api.ts';
 import { Content } from './content.ts';
-import { displayName, showMessage } from './dom.ts';
+import { clearMessageOf, displayName, showMessage } from './dom.ts';
 import { type Field, forgetChange, keepChange, readChanges } from './unsent.ts';
 
 const pollMs = 2_000;
@@ -96,6 +96,7 @@ export class Session {
     const [key, lastEdit = ''] = [crypto.randomUUID(), content.unsent?.at(-1)];
     const send = (body: Uint8Array) =>
       untilAnswered(() => request<string>('PUT', `${this.#path}/versions`, { key }, body));
+    clearMessageOf('saveVersion');
     this.version = 'sending';
     this.#onChange();
     try {
@@ -107,7 +108,7 @@ export class Session {
       this.version = 'stored';
     } catch (error) {
       this.version = undefined;
-      showMessage(`The version was not saved. ${reasonOf(error as Error)}`);
+      showMessage(`The version was not saved. ${reasonOf(error as Error)}`, 'saveVersion');
     }
     this.#wake();
     this.#onChange();
@@ -138,19 +139,18 @@ export class Session {
     if (this.changes.has('create')) await request('PUT', this.#path);
     else if (this.info === undefined) await request('POST', `${this.#path}/join`);
     forgetChange(this.id, 'create', '');
-    let revision = await this.#refresh();
+    let info = await this.#refresh();
     for (let change; !this.#isClosed && ([change] = readChanges(this.id)) && change;) {
       const [field, value] = change;
-      if (await this.#send(field, value, revision)) {
+      if (await this.#send(field, value, info)) {
         if (!this.#ownChanges.has(field)) this.#ownChanges.set(field, value);
         forgetChange(this.id, field, value);
       }
-      revision = await this.#refresh();
+      info = await this.#refresh();
     }
   }
 
-  /** Returns the stored revision. */
-  async #refresh(): Promise<string> {
+  async #refresh(): Promise<DocumentInfo> {
     const isVersionStored = this.version === 'stored';
     const unsent = readChanges(this.id);
     const sent = [...this.#ownChanges].filter(([field]) => !unsent.has(field));
@@ -161,11 +161,12 @@ export class Session {
     [this.refusal, this.isReachable, this.#isNew] = [undefined, true, false];
     if (!this.#isClosed) this.content.connect();
     this.#onChange();
-    return String(this.info.revision);
+    return this.info;
   }
 
   /** Returns false if another change came first. This one is then sent again, unless the user has replaced it. */
-  async #send(field: Field, value: string, revision: string): Promise<boolean> {
+  async #send(field: Field, value: string, info: DocumentInfo): Promise<boolean> {
+    const revision = String(field === 'title' ? info.titleRevision : info.accessRevision);
     const user = field.replace(/^member:/, '');
     try {
       if (field === 'delete') await request('DELETE', this.#path);

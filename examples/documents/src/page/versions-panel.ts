@@ -4,7 +4,7 @@ import Quill from 'quill';
 import * as Y from 'yjs';
 import { type VersionInfo, versionsMax } from '../contract.ts';
 import { download, RejectedError } from './api.ts';
-import { button, byId, displayName, element, showMessage, update } from './dom.ts';
+import { button, byId, clearMessageOf, displayName, element, showMessage, update } from './dom.ts';
 import { quill } from './editor.ts';
 import { contentsOf } from './reconciling.ts';
 import type { Session } from './session.ts';
@@ -53,6 +53,7 @@ const timeOf = ({ savedAtMs }: VersionInfo): string =>
 async function open(session: Session, version: VersionInfo): Promise<void> {
   if (loading?.id === version.id) return;
   loading = version;
+  clearMessageOf('viewVersion');
   showVersions(session);
   try {
     const blob = await download('GET', `documents/${session.id}/versions`, { id: version.id });
@@ -66,6 +67,7 @@ async function open(session: Session, version: VersionInfo): Promise<void> {
     if (loading !== version) return;
     showMessage(
       error instanceof RejectedError ? error.message : 'The version could not be loaded. Try again.',
+      'viewVersion',
     );
   }
   loading = undefined;

@@ -1,12 +1,14 @@
 // Who may open a document. Each change of a member's role also updates their list of documents, and closes their sockets.
 
-import { type Headers, refuse } from '@actor/core';
+import { collection, type Headers, refuse } from '@actor/core';
 import { type Access, rejections, type Role } from '../contract.ts';
 import { Library } from './library.ts';
 import { type Context, Document } from './protocol.ts';
 
-/** The members are part of the state, which each edit writes. The document remembers as many removed members. */
+/** The members are part of the state, which each edit writes. The state also lists this many removed members. */
 const membersMax = 200;
+/** The removed members for whom the state has no room. An entry in the state overrides this one. */
+const Removed = collection<true>('removed');
 
 interface Caller {
   readonly headers?: Headers | undefined;
@@ -30,12 +32,15 @@ export function requireRole(ctx: Caller, least: Role): Role {
   return role;
 }
 
-/** Refuses a change that another has overtaken, so that a request which the network has delayed can't undo a later one. */
-function startRevision(ctx: Context, least: Role): void {
-  requireRole(ctx, least);
-  const [base, revision] = [ctx.headers?.['revision'], ctx.state.revision ?? 0];
+/**
+ * Refuses a change that another has overtaken, so that a request which the network has delayed can't undo a later one.
+ * The title has its own revision, or an editor could prevent their own removal by renaming the document continuously.
+ */
+function startRevision(ctx: Context, field: 'titleRevision' | 'accessRevision'): void {
+  requireRole(ctx, field === 'titleRevision' ? 'editor' : 'owner');
+  const [base, revision] = [ctx.headers?.['revision'], ctx.state[field] ?? 0];
   if (base !== undefined && base !== String(revision)) throw refuse(Document, 'outdated');
-  ctx.state.revision = revision + 1;
+  ctx.state[field] = revision + 1;
 }
 
 function updateLibrary(ctx: Context, user: string, role: Role | 'none'): void {
@@ -49,7 +54,11 @@ function setRole(ctx: Context, user: string, role: Role | 'none'): void {
   if (members.get(user) === role) return;
   const removed = [...members.set(user, role).keys()].filter((one) => members.get(one) === 'none');
   if (members.size - removed.length > membersMax) throw refuse(Document, 'full');
-  if (removed.length > membersMax) members.delete(removed.find((one) => one !== user) ?? '');
+  const earliest = removed.find((one) => one !== user);
+  if (earliest !== undefined && removed.length > membersMax) {
+    members.delete(earliest);
+    ctx.collection(Removed).put(earliest, true);
+  }
   updateLibrary(ctx, user, role);
   // A reader who becomes an editor must sync again, because its earlier updates were ignored.
   const why = role === 'none' ? rejections.forbidden : { code: 1012, reason: 'Your role has changed.' };
@@ -66,25 +75,26 @@ export const accessHandlers = {
     setRole(ctx, userOf(ctx), 'owner');
   },
 
-  join(ctx: Context): void {
-    const { members, linkAccess } = ctx.state;
-    if (!members.has(userOf(ctx)) && linkAccess !== 'none') setRole(ctx, userOf(ctx), linkAccess);
+  async join(ctx: Context): Promise<void> {
+    const [{ members, linkAccess }, user] = [ctx.state, userOf(ctx)];
+    if (!members.has(user) && linkAccess !== 'none' && !(await ctx.collection(Removed).get(user)))
+      setRole(ctx, user, linkAccess);
     requireRole(ctx, 'reader');
   },
 
   rename(ctx: Context, title: string): void {
-    startRevision(ctx, 'editor');
+    startRevision(ctx, 'titleRevision');
     ctx.state.title = title;
     for (const [user, role] of ctx.state.members) updateLibrary(ctx, user, role);
   },
 
   shareLink(ctx: Context, access: Access): void {
-    startRevision(ctx, 'owner');
+    startRevision(ctx, 'accessRevision');
     ctx.state.linkAccess = access;
   },
 
   share(ctx: Context, { user, access }: { user: string; access: Access }): void {
-    startRevision(ctx, 'owner');
+    startRevision(ctx, 'accessRevision');
     if (user === userOf(ctx)) throw refuse(Document, 'forbidden');
     setRole(ctx, user, access);
   },

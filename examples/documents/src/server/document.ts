@@ -23,12 +23,13 @@ export const document = durable(Document, {
     ...blobHandlers,
 
     info(ctx) {
-      const { title, revision = 0, linkAccess, members, versions } = ctx.state;
+      const { title, titleRevision = 0, accessRevision = 0, linkAccess, members, versions } = ctx.state;
       return {
         id: ctx.entityId,
         role: requireRole(ctx, 'reader'),
         title,
-        revision,
+        titleRevision,
+        accessRevision,
         linkAccess,
         members: Array.from(members, ([user, role]) => ({ user, role })),
         versions,

@@ -3,13 +3,15 @@
 
 import * as Y from 'yjs';
 import { adoptBlob, type BlobRef, partBytes, writeBlob } from '../blobs/index.ts';
-import { documentMaxBytes, rejections } from '../contract.ts';
+import { documentMaxBytes, piecesProtocol, rejections } from '../contract.ts';
 import { type Socket, socketHandlers } from '../sockets/index.ts';
 import { roleOf } from './access.ts';
 import { moveCursor, removeCursor, sendCursors } from './cursors.ts';
+import { encodeDocument } from './encoding.ts';
 import * as frames from './frames.ts';
 import { append, compactIfDue, load, requestCompaction, storedBytesOf, tryApply } from './log.ts';
 import type { Context } from './protocol.ts';
+import { splitDocument } from './splitting.ts';
 import { inspectUpdate } from './updates.ts';
 
 type Editor = Socket<frames.Cursor>;
@@ -78,10 +80,14 @@ export const editingHandlers = {
 /** Replies once, because a reply may be the whole document. Broadcasts keep the socket up to date from then on. */
 function sync(ctx: Context, socket: Editor, doc: Y.Doc, vector: Uint8Array): void {
   const { sockets, synced } = ctx.local;
+  // Yjs applies one update much faster than many, so only a client that can't join pieces gets a split document.
+  const joinsPieces = ctx.headers?.['protocol'] === piecesProtocol;
   sockets.send(ctx, socket, () => {
     if (synced.has(socket)) return [];
     synced.add(socket);
-    return frames.missingUpdatesFrames(doc, vector);
+    return frames.missingUpdatesFrames(
+      joinsPieces ? [encodeDocument(doc, vector)] : splitDocument(doc, vector),
+    );
   });
 }
 

@@ -4,7 +4,6 @@ import * as decoding from 'lib0/decoding';
 import * as encoding from 'lib0/encoding';
 import * as Y from 'yjs';
 import { messageTypes } from '../contract.ts';
-import { splitDocument } from './splitting.ts';
 
 const [sync, awareness] = [0, 1];
 const [stateVector, missingUpdates, update] = [0, 1, 2];
@@ -83,11 +82,9 @@ const frameOf = (header: readonly number[], body: Uint8Array): Uint8Array =>
 export const stateVectorFrame = (doc: Y.Doc): Uint8Array =>
   frameOf([sync, stateVector], Y.encodeStateVector(doc));
 
-/** Returns each frame in chunks. The provider reconnects unless a whole frame arrives every 30 seconds. */
-export const missingUpdatesFrames = (doc: Y.Doc, vector: Uint8Array): Uint8Array[][] =>
-  splitDocument(doc, vector).map((part, index, parts) =>
-    chunksOf([sync, index === parts.length - 1 ? missingUpdates : update], part),
-  );
+/** Returns the frame of each update, in chunks. The last one tells the provider that it is synced. */
+export const missingUpdatesFrames = (parts: readonly Uint8Array[][]): Uint8Array[][] =>
+  parts.map((part, index) => chunksOf([sync, index === parts.length - 1 ? missingUpdates : update], part));
 
 export const flushFrame = Uint8Array.of(messageTypes.flush);
 

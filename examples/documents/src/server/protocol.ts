@@ -66,7 +66,8 @@ export interface Host {
 /** @param _ - the entity's `args` */
 export const state = (_: Host) => ({
   title: '',
-  revision: undefined as number | undefined,
+  titleRevision: undefined as number | undefined,
+  accessRevision: undefined as number | undefined,
   linkAccess: 'none' as Access,
   members: new Map<string, Role | 'none'>(),
   snapshot: null as BlobRef | null,

@@ -14,6 +14,8 @@ export async function saveVersion(
   key: string,
   outline: Uint8Array,
 ): Promise<'saved' | 'needsImages' | 'invalid'> {
+  // The page repeats a request that takes long. If each repeat took as long, none would ever be answered in time.
+  if ((await ref.ask.info()).versions.some((one) => one.key === key)) return 'saved';
   const [stored, version] = [new Y.Doc(), new Y.Doc()];
   // This call also checks the user's role, before anything is written.
   applySnapshot(stored, await ref.ask.content(undefined, { timeoutMs: 30_000 }));

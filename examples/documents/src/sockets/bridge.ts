@@ -13,7 +13,7 @@ export interface SocketTarget extends ClientOptions {
   readonly entity: ActorRef<SocketProtocol>;
   /** Becomes the `subject` header of the entity's `open`, `frame` and `close`. */
   readonly subject: string;
-  /** The subprotocol to confirm. A client that hasn't offered it gets the status 400. */
+  /** The subprotocol to confirm, which becomes the `protocol` header. A client that hasn't offered it gets the status 400. */
   readonly protocol?: string | undefined;
 }
 
@@ -33,13 +33,13 @@ export class Bridge {
     this.budget = new ReceiveBudget(this.#limits.receivedMaxBytes, logger);
   }
 
-  connect(client: ClientSocket, { entity, subject, ...options }: SocketTarget): Connection {
+  connect(client: ClientSocket, { entity, subject, protocol, ...options }: SocketTarget): Connection {
     const link = this.#links.get(entity.address) ?? this.#openLink(entity);
     const number = this.#nextNumber++;
     const connection: Connection = new Connection({
       ...options,
       client,
-      entity: withHeaders(entity, { subject }),
+      entity: withHeaders(entity, { subject, ...(protocol && { protocol }) }),
       link,
       number,
       budget: this.budget,
