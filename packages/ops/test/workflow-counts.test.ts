@@ -2,6 +2,7 @@ import type { ClusterInspection } from '@actor/cluster';
 import { Simulation } from '@actor/core/testkit';
 import { expect, test } from 'vitest';
 import { isAllClear } from '../src/page/finding.ts';
+import { buildReport } from '../src/page/report.ts';
 import { workflowFindings } from '../src/page/workflows.ts';
 import { WorkflowCounts } from '../src/workflow-counts.ts';
 
@@ -21,4 +22,10 @@ test('a snapshot is not all clear until each entity type has been checked, and i
     await simulation.advance(2_500);
   }
   expect(verdicts).toEqual([false, false, true]);
+});
+
+test("an unknown count doesn't inherit the time for which runs have been stuck", () => {
+  const stuck = buildReport({ atMs: 1_000, workflows: [{ kind: 'sale', runs: { stuck: 1 } }] });
+  const { findings } = buildReport({ atMs: 9_000, workflows: [{ kind: 'sale', runs: {} }] }, stuck);
+  expect(findings).toMatchObject([{ text: 'The number of stuck runs of sale is unknown', seenMs: 0 }]);
 });

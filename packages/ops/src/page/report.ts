@@ -51,13 +51,15 @@ export function buildReport(snapshot: Snapshot, last?: ClusterReport): ClusterRe
     (item, index) => index === history.length - 1 || atMs - (item.atMs ?? 0) <= rateWindowMs,
   );
   const elapsedMs = Math.max(0, atMs - (last?.snapshot.atMs ?? atMs));
-  const observedMsByKey = new Map(last?.findings.map(({ key, seenMs }) => [key, seenMs + elapsedMs]));
+  // A check without a result has the key of its problem, but its own duration.
+  const keyOf = ({ key, isInconclusive }: Finding): string => (isInconclusive === true ? `?${key}` : key);
+  const observedMsByKey = new Map(last?.findings.map((item) => [keyOf(item), item.seenMs + elapsedMs]));
   return {
     snapshot,
     earlier,
     findings: findProblems(snapshot, earlier[0]).map((item) => ({
       ...item,
-      seenMs: observedMsByKey.get(item.key) ?? 0,
+      seenMs: observedMsByKey.get(keyOf(item)) ?? 0,
     })),
   };
 }
