@@ -170,7 +170,7 @@ const factories: readonly Case[] = [
   ['stopOnSignal', (o) => stopOnSignal(cluster, o)(), {}, 'afterStop'],
   ['tracing', tracing, {}, 'tracerProvider'],
   ['postgres', postgres, {}, 'keepEvents'],
-  ['raft', raft, { storage: memoryStorage() }, 'forwarding'],
+  ['raft', raft, { storage: memoryStorage() }, 'votersMax'],
   [
     'the core of Raft',
     (o) => new Raft(o),
