@@ -87,6 +87,14 @@ test('a file is imported however it was saved', async () => {
     );
 });
 
+test('an export whose name ends with .gz is compressed, so that it can be imported', async () => {
+  const [source, target] = [await startTarget(), await startTarget()];
+  await source.ops(['import', save(fileOf(cart('a'), cart('b')))]);
+  const file = join(createFolder(), 'shop.jsonl.gz');
+  await source.ops(['export', file]);
+  expect((await target.ops(['import', file])).out).toBe('Imported 2 records.\n');
+});
+
 test('a bad line is reported with its number and cause, and nothing is imported', async () => {
   const { ops, cluster } = await startTarget();
   const good = cart('good');

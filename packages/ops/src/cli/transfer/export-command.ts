@@ -1,6 +1,7 @@
 // The `export` command. It connects the run to a file, the admin endpoint and the terminal.
 
 import { existsSync, promises as files } from 'node:fs';
+import { gzipSync } from 'node:zlib';
 import type { ExportSelection } from '@actor/core/internal';
 import type { CommandContext } from '../admin-client.ts';
 import { CliError, exitCode } from '../shell.ts';
@@ -60,7 +61,7 @@ async function publish(partial: string, file: string): Promise<void> {
 
 async function writeExport(
   path: string,
-  { type, id }: ExportSelection,
+  { file, type, id }: ExportSelection & { readonly file: string },
   { endpoint, shell }: CommandContext,
 ): Promise<ExportSummary> {
   const handle = await files.open(path, 'wx', 0o600);
@@ -72,7 +73,8 @@ async function writeExport(
       identity: { exportId: newId(), createdAt: new Date().toISOString() },
       fetchPage: (request) => endpoint.exportPage(request),
       cancel: (request) => endpoint.cancelExport(request),
-      append: (text) => handle.appendFile(text),
+      // An import decompresses a file with this name. Concatenated gzip members are one valid file.
+      append: (text) => handle.appendFile(/\.gz$/i.test(file) ? gzipSync(text) : text),
       onProgress: (records) => report(`Exported ${formatRecords(records)}`),
     });
     await handle.sync();
