@@ -91,6 +91,25 @@ test('the report sums the numbers of changed and unchanged entities, and quotes 
   expect(text).not.toMatch(/secret|ada|bob/);
 });
 
+test('the report ends with a value that has become infinite, but not with a field that has got its first value', async () => {
+  const host = changing(
+    () => ({ cents: 0, coupon: null }),
+    (state) => Object.assign(state, { cents: 1 / 0, coupon: 'new' }),
+  );
+  const file = writeExport([note({ cents: 1, coupon: null })]);
+  expect(formatReport(await rehearse({ host, file, skipMs: 0 }, remind('n', 1_000)), 20)).toMatch(
+    /intend this:\n {2}note: the run: cents: 1 changed, number to infinity, sum from 1 to ∞$/,
+  );
+});
+
+test('the report has the deliveries to an entity that the run has created and deleted', async () => {
+  const go = (ctx: { deleteAfter(ms: number): void }) => ctx.deleteAfter(60_000);
+  const host = notes({ on: { go } }, { go: tell() });
+  const file = writeExport([{ ...note({}), type: 'relic' }], { unhosted: ['relic'] });
+  const { data } = await rehearse({ host, file, skipMs: 0 }, remind('new', 1_000));
+  expect(data).toMatchObject([{ type: 'note', stored: 0, created: 0, deliveries: { go: 1 } }]);
+});
+
 test('NaN from the migration of a state, an event or an item always fails', async () => {
   const host = notes({
     state: () => ({ debts: {} }),

@@ -80,7 +80,7 @@ test.each(['plain', 'workflow', 'postgres'])('the project "%s" passes on its own
     },
   );
   const { status, stdout } = rehearse(name, file);
-  expect([status, stdout]).toEqual([0, expect.stringMatching(/cart: \d fired.*found no problem\.\n$/s)]);
+  expect([status, stdout]).toEqual([0, expect.stringMatching(/cart: \d fired.*found no problem\.\n/s)]);
   expect(stdout.includes('order: 1 cancelled: not shipped in time')).toBe(name !== 'plain');
 });
 

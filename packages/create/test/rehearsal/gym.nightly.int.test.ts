@@ -1,4 +1,4 @@
-// Deploys twelve mistakes onto the data of a gym. Eight fail the rehearsal, and its report shows the harm of the others.
+// Deploys twelve mistakes onto the data of a gym. Eight fail the rehearsal, and its report ends with the harm of the others.
 
 import { rehearse } from '@actor/testkit';
 import { expect, test } from 'vitest';
@@ -13,7 +13,8 @@ async function rehearseWith(mistake?: Mistake) {
 
 test('the unchanged gym passes, and the report shows one fee for each member', async () => {
   const report = await rehearseWith();
-  expect(formatReport(report, 20)).toContain(`fee (6)
+  expect(report.data[0]?.deliveries).toMatchObject({ fee: 6, addPoints: 2 });
+  expect(formatReport(report, 20)).toContain(`
     the run: cents: 6 changed, sum from 60,000 to 42,000
     the run: points: 2 changed, sum from 42 to 52
     the run: paidUntil: 6 changed
@@ -21,7 +22,7 @@ test('the unchanged gym passes, and the report shows one fee for each member', a
     the run has not changed: club, plan
 `);
   expect(report.data[0]).toMatchObject({ type: 'member', stored: 6, changed: 6, deleted: 0, migrations: [] });
-  expect(report.notTried).toEqual([]);
+  expect([report.notTried, formatReport(report, 20)]).toEqual([[], expect.stringMatching(/no problem\.$/)]);
 });
 
 test.each<[Mistake, object]>([
@@ -41,10 +42,11 @@ test.each<[Mistake, object]>([
 });
 
 test.each<[Mistake, string]>([
-  ['a migration resets every balance', 'migrate: cents: 6 changed, sum from 60,000 to 0\n'],
-  ['an expiry is given in seconds', 'member: 6 stored, 6 deleted\n'],
-  ['an enum value is renamed', 'the run has not changed: club, plan, cents, paidUntil, invoices[].cents\n'],
-  ['a nullable field changes from string to number', 'the run: paidUntil: 6 changed, ISO date to string\n'],
-])('the report shows the harm if %s', async (mistake, line) => {
-  expect(formatReport(await rehearseWith(mistake), 20)).toContain(line);
+  ['a migration resets every balance', 'migrate: cents: 6 changed, sum from 60,000 to 0'],
+  ['an expiry is given in seconds', '6 of 6 deleted'],
+  ['an enum value is renamed', 'unchanged after a reminder: fee (4)'],
+  ['a nullable field changes from string to number', 'the run: paidUntil: 6 changed, ISO date to string'],
+])('the report ends with the harm if %s', async (mistake, line) => {
+  const [, end] = formatReport(await rehearseWith(mistake), 20).split('Check that you intend this:\n');
+  expect(end?.replaceAll(/totals-report \(\d\), /g, '')).toContain(`  member: ${line}`);
 });

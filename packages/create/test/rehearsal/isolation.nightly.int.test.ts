@@ -97,7 +97,9 @@ test('so does a Unix socket, but a rehearsal waits for a connection that closes 
   await once(server.listen(path), 'listening');
   onTestFinished(() => void server.close());
   const socket = connect(path);
-  await once(socket, 'connect');
+  await once(server, 'connection');
+  // The server's end could carry data too, if the client were another process.
+  expect(findOpenConnections()).toEqual([[{ host: path }], [{ host: path }]]);
   const options = { host: plans(() => {}), file: exportPlan(), skipMs: 0 };
   await expect(rehearse(options)).rejects.toThrow(`refuses the connection to ${path}`);
   setTimeout(() => socket.destroy(), 500);
@@ -197,7 +199,7 @@ test('Date.now() follows the clock of the rehearsal, and only there', async () =
       ctx.remind('next', { at: Date.now() + dayMs }, message('renew'));
   });
   await rehearse({ host, file: exportPlan() });
-  expect([new Set(offsets), offsets.length < 30]).toEqual([new Set([0]), true]);
+  expect([new Set(offsets), offsets.length]).toEqual([new Set([0]), 31]);
   expect(Math.abs(Date.now() - new Date().getTime())).toBeLessThan(1_000);
 });
 

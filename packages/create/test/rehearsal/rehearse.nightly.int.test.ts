@@ -217,9 +217,9 @@ test('failed messages are grouped by name and code, whatever their errors say', 
   ]);
 });
 
-test('reminders fire until skipMs, even beside one that recurs every minute', async () => {
+test('reminders fire until skipMs, even beside one that recurs every six hours', async () => {
   const file = await exportAfter(host, async ({ app }) => {
-    await app.remind('ada', 'often', { cron: '* * * * *' }, message('credit', 1));
+    await app.remind('ada', 'often', { cron: '0 */6 * * *' }, message('credit', 1));
     await app.remind('bob', 'soon', { afterMs: 29 * dayMs }, message('credit', -1));
     await app.remind('eve', 'late', { afterMs: 40 * dayMs }, message('credit', -1));
     await app.remind('joe', 'renamed', { afterMs: 29 * dayMs }, message('credit', 7));
@@ -227,6 +227,19 @@ test('reminders fire until skipMs, even beside one that recurs every minute', as
   writeFileSync(file, readFileSync(file, 'utf8').replace(/("joe".*)"credit"/, '$1"removed"'));
   const { causes } = await failureOf(rehearse({ host, file }));
   expect(causes.flatMap(({ ids }) => ids).sort()).toEqual(['bob', 'joe']);
+});
+
+test('a rehearsal that has found a problem soon stops if much is due, and says when', async () => {
+  const file = await exportAfter(host, ({ app }) =>
+    app.remind('ada', 'often', { cron: '* * * * *' }, message('credit', 1)),
+  );
+  const lines: string[] = [];
+  const failing = wallets({ onStart: ({ log }: { log: Logger }) => log.error('no account') });
+  const { notTried } = await failureOf(
+    rehearse({ host: failing, file, onProgress: (line) => lines.push(line) }),
+  );
+  expect(notTried).toEqual([expect.stringMatching(/^the time after \d+ of 725 hours/)]);
+  expect(lines.filter((line) => line.startsWith('Skipping'))).toHaveLength(1);
 });
 
 test('a late reminder whose payload the new code rejects is reported', async () => {

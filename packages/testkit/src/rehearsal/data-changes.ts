@@ -9,11 +9,16 @@ import { forEachLeaf, type ValuePair } from './value-pairs.ts';
 const pathsMax = 200;
 const otherPaths = '(other fields)';
 
-/** Tells a time from other strings, because a report would otherwise not show that a field has stopped being one. */
-const describeKind = (value: unknown): string =>
-  typeof value === 'string' && /^\d{4}-\d\d-\d\d(T[\d:.]+(Z|[+-][\d:]+)?)?$/.test(value)
-    ? 'ISO date'
-    : kindOfValue(value);
+export function addCount(counts: Map<string, number>, key: string, count: number): void {
+  counts.set(key, (counts.get(key) ?? 0) + count);
+}
+
+/** Tells a date from other strings, and infinity from other numbers, so that the report shows such a change. */
+function describeKind(value: unknown): string {
+  if (value === Infinity || value === -Infinity) return 'infinity';
+  const isDate = typeof value === 'string' && /^\d{4}-\d\d-\d\d(T[\d:.]+(Z|[+-][\d:]+)?)?$/.test(value);
+  return isDate ? 'ISO date' : kindOfValue(value);
+}
 
 class FieldTally {
   readonly #counts = { changed: 0, added: 0, removed: 0 };
@@ -68,13 +73,15 @@ export class DataChanges {
   readonly run: FieldTallies = new FieldTallies();
   readonly entities = { stored: 0, changed: 0, created: 0, deleted: 0 };
   readonly deliveries: Map<string, number> = new Map();
+  readonly unchangedAfter: Map<string, number> = new Map();
 
   report(type: string): RehearsalData {
-    const { entities, deliveries, migrations, run } = this;
+    const { entities, deliveries, unchangedAfter, migrations, run } = this;
     return {
       type,
       ...entities,
       deliveries: Object.fromEntries(deliveries),
+      unchangedAfter: Object.fromEntries(unchangedAfter),
       migrations: migrations.report(),
       run: run.report(),
     };

@@ -5,7 +5,7 @@ import type { ClusterManager, EntityCheck, EntityCheckRequest } from '@actor/clu
 import { systemRuntime } from '@actor/core';
 import type { ReplayedRun } from '@actor/core/internal';
 import type { Rehearsal } from './context.ts';
-import { DataChanges } from './data-changes.ts';
+import { addCount, DataChanges } from './data-changes.ts';
 import type { ExportedEntity } from './entity-reserve.ts';
 import { toImportRequest } from './export-sample.ts';
 import { compareWithInitial, type FieldIssue, findLostValues } from './field-check.ts';
@@ -21,6 +21,10 @@ interface SeenEntity extends ExportedEntity {
   first?: Pick<EntityCheck, 'revision' | 'data'> | 'unusable';
   /** Resolves once the entity has been imported, if the sample lacked it. */
   importing?: Promise<void> | undefined;
+  /** How often each message has reached its handler. */
+  deliveries?: Map<string, number>;
+  /** The messages of the reminders that have fired. */
+  reminders?: Set<string>;
 }
 
 export class EntityChecks {
@@ -65,9 +69,14 @@ export class EntityChecks {
     await (seen.importing = this.#importedKey.run(key, () => this.checkFirst(seen, request)));
   }
 
-  countDelivery(type: string, message: string): void {
-    const { deliveries } = this.#changesOf(type);
-    deliveries.set(message, (deliveries.get(message) ?? 0) + 1);
+  countDelivery(key: string, message: string): void {
+    const entity = this.#seen.get(key);
+    if (entity !== undefined) addCount((entity.deliveries ??= new Map()), message, 1);
+  }
+
+  markReminded(key: string, message: string): void {
+    const entity = this.#seen.get(key);
+    if (entity !== undefined) (entity.reminders ??= new Set()).add(message);
   }
 
   async checkFirst(entity: SeenEntity, request?: EntityCheckRequest['import']): Promise<void> {
@@ -92,7 +101,8 @@ export class EntityChecks {
       const isOpenRun = openStates.includes(run?.state ?? '');
       findings.tried[isOpenRun ? 'runs' : 'entities'] += 1;
       // The last check must replay an open run, and compute the views of an entity that has not been started.
-      entity.first = { revision: isOpenRun || request !== undefined ? '' : revision, data };
+      const mustRepeat = isOpenRun || request !== undefined;
+      entity.first = { revision: mustRepeat ? '' : revision, data: data && { ...data, migrated: [] } };
       if (run !== undefined) outcomes.addStoredRun(run);
       for (const { name, message, dueMs } of reminders)
         if (dueMs === undefined) findings.skip(`reminders of ${type} that had already failed`, 1);
@@ -121,18 +131,20 @@ export class EntityChecks {
       if (replay !== undefined && replay.undos.length > 0) this.undoable.push(replay);
       const isWritten = revision !== first?.revision;
       const [before, after] = [first?.data, isWritten ? result.data : first.data];
-      if ((before ?? after) === undefined || library === 'helper') return;
-      const { entities, run: fields, deliveries } = this.#changesOf(type);
-      const pairs = toPairs(before, after);
       // The messages and fields of a package's type mean nothing to the application.
-      if (library !== undefined) deliveries.clear();
-      const hasChanged = (library === undefined ? fields : new DataChanges().run).add(pairs);
+      const isOwn = library === undefined;
+      for (const [message, count] of (isOwn && entity.deliveries) || [])
+        addCount(this.#changesOf(type).deliveries, message, count);
+      if ((before ?? after) === undefined || library === 'helper') return;
+      const { entities, run: fields, unchangedAfter } = this.#changesOf(type);
+      const pairs = toPairs(before, after);
+      const hasChanged = (isOwn ? fields : new DataChanges().run).add(pairs);
       entities.stored += Number(before !== undefined);
       if (before === undefined) entities.created += 1;
       else if (after === undefined) entities.deleted += 1;
       else if (hasChanged) entities.changed += 1;
-      if (isWritten && after !== undefined && library === undefined)
-        this.#checkWrittenData(entity, after, pairs);
+      else if (isOwn) for (const message of entity.reminders ?? []) addCount(unchangedAfter, message, 1);
+      if (isOwn && isWritten && after !== undefined) this.#checkWrittenData(entity, after, pairs);
     } catch (error) {
       this.#rehearsal.findings.add({ kind: 'unreadable', type, id, version, ...describeError(error) });
     }
@@ -140,9 +152,7 @@ export class EntityChecks {
 
   report(): readonly RehearsalData[] {
     const all = Array.from(this.#changesByType, ([type, changes]) => changes.report(type));
-    return all
-      .filter(({ stored, created }) => stored + created > 0)
-      .sort((a, b) => (a.type < b.type ? -1 : 1));
+    return all.sort((a, b) => (a.type < b.type ? -1 : 1));
   }
 
   #check({ type, id }: ExportedEntity, more: Partial<EntityCheckRequest>): Promise<EntityCheck | undefined> {

@@ -36,8 +36,8 @@ export class NodeObserver implements WorkObserver {
 
   readonly interceptor: Interceptor = {
     handle: ({ recipient, name }, next) => {
-      const { entities: type } = aboutEntity(recipient);
-      if (type !== undefined && this.#isRecording) this.#checks.countDelivery(type, name);
+      const { entities: type = '', entity: id = '' } = aboutEntity(recipient);
+      if (this.#isRecording) this.#checks.countDelivery(keyOf({ type, id }), name);
       return next();
     },
     step: async ({ workflow: type, runId: id, kind, name: step }, next) => {
@@ -61,7 +61,9 @@ export class NodeObserver implements WorkObserver {
   }
 
   onReminder(reminder: ObservedReminder): void {
-    if (this.#isRecording) this.#rehearsal.outcomes.updateReminder(reminder);
+    if (!this.#isRecording) return;
+    this.#rehearsal.outcomes.updateReminder(reminder);
+    this.#checks.markReminded(keyOf(reminder), reminder.message);
   }
 
   onRun(run: ObservedRun): void {

@@ -32,6 +32,8 @@ export function findOpenConnections(): readonly (readonly Target[])[] {
     // `tsx`, which runs a project's script, connects to its parent to report the imported files.
     if (typeof remote === 'string')
       return new RegExp(`[/\\\\]${process.ppid}\\.pipe$`).test(remote) ? [] : [[{ host: remote }]];
+    // The client of a Unix socket has no name.
+    if (typeof local === 'string' && writable === true) return [[{ host: local }]];
     if (type !== 'tcp') return [];
     if (remote) return [[remote, local as Target]];
     const isListening = Boolean(local) && writable !== true;

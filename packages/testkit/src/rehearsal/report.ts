@@ -83,6 +83,8 @@ export interface RehearsalData {
   readonly deleted: number;
   /** How often each message has reached its handler. */
   readonly deliveries: Readonly<Record<string, number>>;
+  /** For the message of each reminder, the number of entities that it has reached and whose data is still the same. */
+  readonly unchangedAfter: Readonly<Record<string, number>>;
   /** The fields of the states, events and items that were migrated. */
   readonly migrations: readonly RehearsalField[];
   /** The fields of all states and items, between their migration and the end. */
@@ -163,37 +165,46 @@ function* outcomeLines(
 const formatChanges = (counts: Readonly<Record<string, number>>): readonly string[] =>
   Object.entries(counts).flatMap(([what, count]) => (count > 0 ? `${formatCount(count)} ${what}` : []));
 
-/** @param showsUnchanged - true if the reader expects changes */
-function* fieldLines(
-  author: string,
-  fields: readonly RehearsalField[],
-  showsUnchanged: boolean,
-): Iterable<string> {
-  const unchanged: string[] = [];
-  for (const { path, changed, added, removed, kinds, sum } of fields) {
-    const counts = formatChanges({ changed, added, removed });
-    const sums = sum ? [`sum from ${formatCount(sum.before)} to ${formatCount(sum.after)}`] : [];
-    if (counts.length === 0) unchanged.push(path || 'the state');
-    else yield `    ${author}: ${path || 'the state'}: ${[...counts, ...kinds, ...sums].join(', ')}`;
-  }
-  if (showsUnchanged && unchanged.length > 0)
-    yield `    ${author} has not changed: ${formatList(unchanged, listedIdsMax)}`;
+const isChanged = ({ changed, added, removed }: RehearsalField): boolean => changed + added + removed > 0;
+
+function formatField({ path, changed, added, removed, kinds, sum }: RehearsalField): string {
+  const sums = sum ? [`sum from ${formatCount(sum.before)} to ${formatCount(sum.after)}`] : [];
+  return `${path || 'the state'}: ${[...formatChanges({ changed, added, removed }), ...kinds, ...sums].join(', ')}`;
 }
 
 function* dataLines({ type, stored, changed, created, deleted, ...more }: RehearsalData): Iterable<string> {
   const deliveries = formatCounts(more.deliveries);
   const changes = formatChanges({ changed, created, deleted }).join(', ') || 'none changed';
+  const unchanged = more.run.filter((field) => !isChanged(field)).map(({ path }) => path || 'the state');
   yield `  ${type}: ${formatCount(stored)} stored, ${changes}`;
-  yield* fieldLines('migrate', more.migrations, false);
+  for (const field of more.migrations.filter(isChanged)) yield `    migrate: ${formatField(field)}`;
   if (deliveries !== '') yield `    deliveries: ${deliveries}`;
-  yield* fieldLines('the run', more.run, deliveries !== '');
+  for (const field of more.run.filter(isChanged)) yield `    the run: ${formatField(field)}`;
+  if (deliveries !== '' && unchanged.length > 0)
+    yield `    the run has not changed: ${formatList(unchanged, listedIdsMax)}`;
+}
+
+/** Yields the changes that a mistake causes without an error. Correct code can make them too, so they are no problems. */
+function* doubtLines({ type, stored, deleted, ...more }: RehearsalData): Iterable<string> {
+  // A package's type has no fields in the report, and deletes its idle entities by itself.
+  if (deleted > 0 && more.run.length > 0)
+    yield `  ${type}: ${formatCount(deleted)} of ${formatCount(stored)} deleted`;
+  const unchanged = formatCounts(more.unchangedAfter);
+  if (unchanged !== '') yield `  ${type}: unchanged after a reminder: ${unchanged}`;
+  for (const field of more.migrations)
+    if (field.changed + field.removed > 0) yield `  ${type}: migrate: ${formatField(field)}`;
+  // An optional field changes from and to no value all the time.
+  for (const field of more.run)
+    if (field.kinds.some((kinds) => !/null|undefined/.test(kinds)))
+      yield `  ${type}: the run: ${formatField(field)}`;
 }
 
 /** @param idsMax - how many ids and other messages to list for each cause */
 export function formatReport(report: RehearsalReport, idsMax: number): string {
   const { tried, runs, reminders, data, notTried, causes, warnings = [] } = report;
   const hasOpenRuns = runs?.some(({ outcome }) => outcome === 'open') === true;
-  const doubts = warnings.length === 0 ? '' : `, but has ${formatCount(warnings.length)} warning(s)`;
+  const doubts = causes.length > 0 ? [] : data.flatMap((one) => [...doubtLines(one)]);
+  const warned = warnings.length === 0 ? '' : `, but has ${formatCount(warnings.length)} warning(s)`;
   return toText([
     ...causeLines(causes, '', idsMax),
     ...causeLines(warnings, 'warning: ', idsMax),
@@ -203,6 +214,7 @@ export function formatReport(report: RehearsalReport, idsMax: number): string {
     ...(data.length > 0 ? ['Data:', ...data.flatMap((one) => [...dataLines(one)])] : []),
     ...(hasOpenRuns ? ['Left out the later steps of the runs that are still open'] : []),
     ...notTried.map((what) => `Left out ${what}`),
-    causes.length === 0 ? `The rehearsal found no problem${doubts}.` : 'The rehearsal failed.',
+    causes.length === 0 ? `The rehearsal found no problem${warned}.` : 'The rehearsal failed.',
+    ...(doubts.length > 0 ? ['Check that you intend this:', ...doubts] : []),
   ]);
 }
