@@ -2,16 +2,16 @@
 // the operator sees. Set SCREENSHOTS to a folder to get pictures of the pages.
 
 import { ClusterManager } from '@actor/cluster';
-import { ask, durable, memoryStateStore, protocol, refuse, silentLogger, tell } from '@actor/core';
+import { ask, protocol, silentLogger } from '@actor/core';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { workflow, workflows } from '@actor/workflow';
-import type { Browser, Page } from 'playwright-core';
+import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { z } from 'zod';
 import { admin } from '../src/index.ts';
 import { startBankNode } from './bank.int.ts';
 import { hasChromium, launch } from './chromium.int.ts';
-import { expectReadable } from './readable.int.ts';
+import { expectPicture } from './readable.int.ts';
+import { patiently, startSales, startUsers, storage } from './sales-and-users.int.ts';
 import { authenticate, key, startShopNode } from './shop.int.ts';
 import { healthy, lostNode, partition } from './snapshots.ts';
 
@@ -20,9 +20,6 @@ beforeAll(async () => {
   if (hasChromium) browser = await launch();
 });
 afterAll(() => browser?.close());
-
-const patiently = { timeout: 30_000 };
-const storage = () => ({ store: memoryStateStore(), stateLoss: 'accepted' }) as const;
 
 /** Opens the console as the user with this token. */
 async function open(url: string, hash: string, token = key) {
@@ -44,63 +41,6 @@ async function open(url: string, hash: string, token = key) {
     see: (text: string | RegExp, within = 'body') =>
       page.locator(within).getByText(text).filter({ visible: true }).first().waitFor(),
   };
-}
-
-async function expectPicture(page: Page, name: string): Promise<void> {
-  const folder = process.env['SCREENSHOTS'];
-  if (folder) await page.screenshot({ path: `${folder}/${name}.png`, fullPage: true });
-  await expectReadable(page);
-  if (folder) await page.screenshot({ path: `${folder}/${name}-phone.png`, fullPage: true });
-  await page.emulateMedia({ colorScheme: 'light' });
-  await page.setViewportSize({ width: 1_366, height: 844 });
-}
-
-/** Starts a node whose runs `s0`, `s1` and so on have paid, and are stuck at their next step. */
-async function startSales(count: number, access: Parameters<typeof startShopNode>[0] = 'dev') {
-  const { url, cluster } = await startShopNode(access);
-  const script = { undo: (): unknown => undefined };
-  const sale = workflow(protocol('sale', { run: ask() }), async (run) => {
-    const retry = { max: 0 };
-    await run.step('reserve', () => 1, { retry, undo: async () => void (await script.undo()) });
-    await run.step('pay', () => 2, { undo: () => {} });
-    await run.step('ship', () => Promise.reject(new Error('The carrier is down')), { retry });
-  });
-  const sales = workflows(cluster, sale, storage());
-  await Promise.all(Array.from({ length: count }, (_, at) => sales.get(`s${at}`).start()));
-  const countIn = (state: 'stuck' | 'cancelled') => sales.count({ where: { state } });
-  await expect.poll(() => countIn('stuck'), patiently).toBe(count);
-  return { url, cluster, sales, script, countIn };
-}
-
-/** Starts a node with the user `u7`. */
-async function startUsers() {
-  const { url, cluster } = await startShopNode('dev');
-  const Profile = z.object({
-    email: z.string(),
-    points: z.bigint().optional(),
-    address: z.object({ city: z.string(), zone: z.enum(['a', 'b']) }).optional(),
-  });
-  const User = protocol('user', {
-    save: ask<z.infer<typeof Profile>, unknown>(Profile),
-    credit: tell<number, { tooMuch: void }>(z.number()),
-  });
-  const user = durable(User, {
-    state: () => ({ email: '', credit: 0 }),
-    on: {
-      save: ({ state }, profile) => ((state.email = profile.email), profile),
-      credit({ state }, amount) {
-        if (amount > 100) throw refuse(User, 'tooMuch');
-        state.credit += amount;
-      },
-    },
-  });
-  const index = {
-    fields: (state: { email: string; credit: number }) => state,
-    lists: [['email'], ['credit']],
-  } as const;
-  const users = cluster.entities(user, { ...storage(), index });
-  await users.get('u7').ask.save({ email: 'u7@example.com' });
-  return { url, users };
 }
 
 const stuckSales = '#/workflows?kind=sale&state=stuck';

@@ -21,6 +21,16 @@ export async function expectReadable(page: Page): Promise<void> {
   }
 }
 
+/** Checks that the page is readable, and saves pictures of it if SCREENSHOTS names a folder. */
+export async function expectPicture(page: Page, name: string): Promise<void> {
+  const folder = process.env['SCREENSHOTS'];
+  if (folder) await page.screenshot({ path: `${folder}/${name}.png`, fullPage: true });
+  await expectReadable(page);
+  if (folder) await page.screenshot({ path: `${folder}/${name}-phone.png`, fullPage: true });
+  await page.emulateMedia({ colorScheme: 'light' });
+  await page.setViewportSize({ width: 1_366, height: 844 });
+}
+
 /** Returns the headers of the tables that have a column out of sight. */
 const findClippedTables = (page: Page, within: string): Promise<readonly string[]> =>
   page

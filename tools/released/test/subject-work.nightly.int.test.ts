@@ -98,7 +98,7 @@ test('in a mixed cluster, the console lists failed work, and learns which runs a
   await simulation.advance(5_000);
   expect(await settle(cluster.askConsole('undoingRuns', { kind: 'job', ids }))).toEqual(ids);
   const { items, gaps } = await settle(cluster.askConsole('findWork', { isFailed: true, allowsGaps: true }));
-  expect(items.map((item) => 'id' in item && item.id).toSorted()).toEqual(ids);
+  expect(items.map((item) => ('id' in item ? item.id : '')).toSorted()).toEqual(ids);
   expect(gaps).toEqual([expect.stringContaining('Node a runs the previous release')]);
   // A node that doesn't host the workflow forwards the request, which only the previous release can't serve.
   simulation.kill('b');
