@@ -12,11 +12,10 @@ import {
   type Entity,
   message,
 } from '@actor/core';
-import { preparedView } from '@actor/core/plugin';
+import { preparedView, type PrepareView } from '@actor/core/plugin';
 import { deletionsPerWriteMax } from './hosting.ts';
 import { hasAmounts } from './measurement.ts';
 import { copyAfter, differenceOf, type MemberItem, Shares } from './total-conversion.ts';
-import type { HostedRecount } from './total-recount.ts';
 import { type AllGroupMessages, type AnyTotal, namesOf, type Report, type Values } from './total.ts';
 
 /** A sum beyond the safe integers is a bigint, so that it is still exact when it returns to them. */
@@ -43,19 +42,19 @@ const readRetryMs = 1_000;
 
 const sumsOf = (ctx: Context) => ctx.copy({ current: ctx.state.current, cumulative: ctx.state.cumulative });
 
+function sumOf({ name: total, options }: AnyTotal, state: Sums, name: string): number {
+  const sum = state[name in (options.cumulative ?? {}) ? 'cumulative' : 'current'][name] ?? 0;
+  if (typeof sum === 'number') return sum;
+  throw new RangeError(`${total}.${name} is ${sum}, which is too large to be exact. Use a larger unit.`);
+}
+
 export function groupEntity(
   total: AnyTotal,
-  { awaitCount, readDeletedMs }: HostedRecount,
+  awaitCount: PrepareView,
+  readDeletedMs: (group: string, signal: AbortSignal) => Promise<number | undefined>,
 ): Entity<AllGroupMessages, GroupState, void> {
-  function sumOf(state: Sums, name: string): number {
-    const sum = state[name in (total.options.cumulative ?? {}) ? 'cumulative' : 'current'][name] ?? 0;
-    if (typeof sum === 'number') return sum;
-    throw new RangeError(
-      `${total.name}.${name} is ${sum}, which is too large to be exact. Use a larger unit.`,
-    );
-  }
   const totals = ({ state }: { readonly state: Sums }) =>
-    Object.fromEntries(namesOf(total.options).map((name) => [name, sumOf(state, name)]));
+    Object.fromEntries(namesOf(total.options).map((name) => [name, sumOf(total, state, name)]));
   return durable(total, {
     state: (): GroupState => ({ current: {}, cumulative: {} }),
     local: () => ({ deletedMs: -Infinity }),

@@ -1,5 +1,5 @@
-import { defineApp } from '@actor/cluster';
-import { live } from '@actor/core';
+import { type ClusterManager, defineApp } from '@actor/cluster';
+import { live, type StateStoreFactory } from '@actor/core';
 import { sleepOn, testCluster } from '@actor/testkit';
 import { expect, test } from 'vitest';
 import { manyEntities } from '../src/index.ts';
@@ -58,8 +58,7 @@ test('a total follows a change of its functions, and a restart without one activ
 
 /** Delays each read of the meter "z", which a recount reaches last. */
 const withSlowMeter =
-  (host: ReturnType<typeof hostWith>): typeof host =>
-  (cluster, createStore) =>
+  (host: ReturnType<typeof hostWith>) => (cluster: ClusterManager, createStore: StateStoreFactory) =>
     host(cluster, (context) => {
       const store = createStore(context);
       async function load(...given: Parameters<typeof store.load>) {

@@ -38,7 +38,12 @@ export const totals: Row = {
       const groups = chargers.totals.usage;
       return {
         call: (call) => record(chargers.get(call.user), call),
-        remove: ({ user }) => (user === 'bob' ? groups.delete('bob-0') : chargers.delete(user)),
+        async remove({ user }) {
+          if (user !== 'bob') return chargers.delete(user);
+          await groups.delete('bob-0');
+          // A meter that stays in a deleted group counts again from its next report.
+          await reliable(chargers.get(user).as(chargers.protocol)).ask.recount();
+        },
         async erase(user) {
           await chargers.delete(user);
           for (const tenant of tenantsOf(user)) await groups.delete(tenant);
