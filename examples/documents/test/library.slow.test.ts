@@ -24,7 +24,7 @@ test('a user owns a limited number of documents, and deleted, shared or failed o
 
     const results = await Promise.all(['a', 'b', 'c'].map((id) => create(id)));
     expect(results).toEqual(['created', 'created', 'tooManyDocuments']);
-    await expect(as('ada', 'c').info()).rejects.toMatchObject({ refusal: { name: 'forbidden' } });
+    await expect(as('ada', 'c').info()).rejects.toMatchObject({ refusal: { name: 'missing' } });
     await cluster.sleep(reservationMs);
     expect([await create('a'), await create('c')]).toEqual(['created', 'tooManyDocuments']);
 
