@@ -22,6 +22,10 @@ export interface OlderMessages {
  * Creates a `Chat` for `useChat({ chat })`. It loads the newest messages, and follows every answer, also
  * those that another tab asks for. `stop()` ends the answer on the server, and `dispose()` only disconnects
  * this object.
+ *
+ * Unlike in a plain `Chat`, the initial `messages` are only shown, and a page must load the older messages before it
+ * removes all messages. An error in `onData` doesn't stop the answer, which appears when it is stored. A stopped or
+ * failed answer keeps only the text of its last response, with the state `done`.
  * @param Chat - The class from your framework's package, such as `@ai-sdk/react`.
  * @example
  * const chat = connectChat(Chat, client.ref('support', 'order-7'));

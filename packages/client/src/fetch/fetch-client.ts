@@ -31,11 +31,20 @@ export interface FetchRef<P extends Protocol = Protocol> extends Pick<
 > {
   /**
    * Sends a message once, and waits for the reply.
+   *
+   * A browser or a proxy may send a request twice. A `durable()` entity or a workflow run lets the ask take effect at
+   * most once, but the call may then reject with ACTOR_REPLY_EXPIRED. An ask that is refused or changes nothing isn't
+   * stored, so its copy can run if the entity moves or is unloaded in between. Any other receiver handles both copies.
    * @throws {@link ActorError} ACTOR_REFUSED, ACTOR_FORBIDDEN, ACTOR_ASK_TIMEOUT, ACTOR_LINK_LOST and others,
    * or the abort reason of the signal.
    */
   readonly ask: Asks<P['messages']>;
-  /** Reads a view once. The value includes every write that was acknowledged before the call. */
+  /**
+   * Reads a view once. The value includes every write that was acknowledged before the call.
+   *
+   * A read is never cached. A Next.js page that reads is rendered for each request, unless you force caching, as with
+   * `'use cache'`. With `cacheComponents`, put the component inside `<Suspense>`.
+   */
   readonly read: ViewReads<P['messages']>;
 }
 
@@ -52,6 +61,9 @@ export interface FetchClient {
 /**
  * Creates a client for server rendering, serverless functions and scripts. It needs no closing, and is cheap enough
  * to create for each request.
+ *
+ * Only the gateway's reply counts. If a proxy answers with its own page, or the response is cut off, the call fails
+ * with ACTOR_LINK_LOST.
  * @throws {@link ActorError} ACTOR_CONFIG_INVALID if `url` is missing or an option is unknown.
  *
  * @example

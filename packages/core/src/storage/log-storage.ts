@@ -106,6 +106,9 @@ export interface LogDamage {
  * holds the store, ACTOR_STORAGE_FOREIGN if the store belongs to something else, and ACTOR_STORAGE_IO if it
  * can't be read or written. A failed start may be retried. `stop` waits for pending appends, and a stopped
  * store can't be restarted.
+ *
+ * For an implementation, `LogGate` of `@actor/core/plugin` validates each append, and `StorageLife` manages starting
+ * and stopping. In tests, `LogModel` generates random valid appends, and tracks what the log must contain afterwards.
  */
 export interface LogStorage extends Startable, CapacitySource {
   /** False if the data is lost when the process restarts. The member must then never reuse its identity. */

@@ -133,6 +133,8 @@ export interface RunHandle<M extends WorkflowMessages = WorkflowMessages> extend
    * Starts the run, and resolves once the start is stored. An id starts only once: repeating the call with
    * the same input does nothing and returns `started: false`, by default until seven days after the run's end. The return type includes
    * `void`, so that a function declared as `Promise<void>` can return this promise.
+   *
+   * A run that replaces a delayed one inherits its messages.
    * @throws WORKFLOW_ID_TAKEN if the run was started with a different input; WORKFLOW_TOO_LARGE;
    * ACTOR_PAYLOAD_INVALID
    * @example
@@ -189,6 +191,11 @@ export interface RunHandle<M extends WorkflowMessages = WorkflowMessages> extend
    * Cancels the run, and resolves once the cancellation is stored. The undo follows in the background. For a
    * schedule, it ends the schedule, and for a batch, it cancels each of the batch's runs. Does nothing if the
    * run is new or has ended. A start that was already committed to an outbox is cancelled too.
+   *
+   * A cancellation ends a run even if it has reached its limit of unread messages, or its code has changed. The run
+   * waits only for its running steps, its calls without a reply, its children, a start that waits ahead of the
+   * cancellation, and an `undo` that is stuck. It also waits for matching code if a step that may have run has an
+   * `undo`, or if the run is non-strict.
    */
   cancel(why?: string, options?: CancelOptions): Promise<RunStatus<StoredResultOf<M>>>;
   /**
@@ -200,6 +207,9 @@ export interface RunHandle<M extends WorkflowMessages = WorkflowMessages> extend
   /**
    * Turns this id into a schedule, or changes the schedule. At each scheduled time it starts a run whose id
    * begins with this id and a slash.
+   *
+   * A schedule that can't start its run is stuck, and keeps trying. Its later occurrences wait, and then each starts a
+   * run. If its input has become invalid, call `every` again.
    * @throws ACTOR_CONFIG_INVALID for an invalid cron expression or time zone; WORKFLOW_ID_TAKEN if the id
    * belongs to a run.
    * @example
