@@ -77,8 +77,9 @@ export async function steppedTest<H>(
     }
   });
   await stepped.catch((error: unknown) => {
-    throw isBodyError || run.errors.length === 0
-      ? error
-      : assertion([messageOf(error), ...run.errors].join('\n  '));
+    // The body's own error stays as it is, unless a dead letter may explain it.
+    if (run.errors.length === 0 || (isBodyError && !run.hasDeadLetters)) throw error;
+    const message = [messageOf(error), ...run.errors].join('\n  ');
+    throw isBodyError ? new Error(message, { cause: error }) : assertion(message);
   });
 }

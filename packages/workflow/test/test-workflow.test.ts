@@ -112,3 +112,17 @@ test('simulated time starts at startAt, stands still during real I/O, and is wha
     { startAt: new Date('2030-01-01') },
   );
 });
+
+test('the failure of an assertion names the dead letter that may explain it', async () => {
+  const job = workflow(Job, (run) => run.entities(Mail).get('ada').ask.queue());
+  const tested = testWorkflow(
+    job,
+    async (jobs, { sleep }) => {
+      await jobs.get('1').run();
+      await sleep(86_400_000);
+      throw new Error('the mail is missing');
+    },
+    options,
+  );
+  await expect(tested).rejects.toThrow(/^the mail is missing.*"send" from mail\/ada to mail\/bob.*planted/s);
+});
