@@ -38,6 +38,8 @@ const fairQueueOptions: OptionTable<FairQueueOptions, 'perTenant'> = new OptionT
 /**
  * Defines a concurrency limit under which one tenant's backlog doesn't delay the others. A free slot goes to the
  * waiting tenant that holds the fewest, and within a tenant to the run that has waited longest.
+ * Inside `hold`, tenants also take turns at a step's `limit` that they share, and `priority` orders each tenant's own steps.
+ * To avoid starvation, a step that has twice missed its slot or its limit keeps its turn at the limit until it has the slot.
  * @param name - The name of the queue, which no entity type may have. Runs store it with their slots.
  * @example
  * const Senders = fairQueue('senders', { workflows: [Deliver], atOnce: 20 });

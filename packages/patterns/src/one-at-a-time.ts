@@ -22,6 +22,7 @@ const oneAtATimeOptions: OptionTable<OneAtATimeOptions, 'label' | 'migrate'> = n
 /**
  * Defines a FIFO queue for each key: runs with the same key execute one at a time, in the order in which they were
  * added. The next run starts when the previous one is done, or is cancelled and has undone its steps.
+ * Inputs from runs of the queue's own workflow, their children and cancelled runs may exceed `waitingMax`.
  * @param name - The entity type of the queues. Their data is stored under this name.
  * @example
  * const Deliveries = oneAtATime('deliveries', { workflow: Deliver, by: (event) => event.endpoint });

@@ -95,6 +95,7 @@ export interface Semaphore {
    * run catches. A run that fails or is cancelled inside `body` first undoes the steps of `body`.
    *
    * A run keeps a lock while it is stuck, and adds three steps to its history for it, or a few more if it waits for hours.
+   * A lock checks its holder every minute. After a crash or a deploy, that resumes with the key's next use, or within two hours.
    * A fair queue calls `body` at once, and its steps wait. It takes the slot back while they wait for a limit, a lock or a retry.
    * @param name - The prefix of the names of added steps. Give parallel calls different names.
    * @param key - The tenant of a fair queue, or the resource of a mutex, with 1 to 256 characters.

@@ -104,6 +104,7 @@ export interface TestCluster<H> {
   /**
    * Makes a rolling deploy: it stops a node as `serve` does, starts it with the new `host`, waits until it is ready, and
    * continues with the next node. Resolves with a handle whose `app` has the type of the new code.
+   * To roll back, deploy the old `host` again. To make calls during a deploy, make them before you await it.
    */
   readonly deploy: <N>(
     host: TestClusterOptions<N>['host'],
