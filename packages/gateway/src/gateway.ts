@@ -85,7 +85,8 @@ export class Gateway<U extends User = User> implements NodePart<GatewayNode> {
    * listeners see them. When the server closes, its clients are asked to move to another node.
    *
    * With Fastify, pass an IP address as the `host` of `listen`. For `localhost`, Fastify may open a second server,
-   * whose HTTP requests bypass the gateway.
+   * whose HTTP requests bypass the gateway. If a framework closes the server first, stop the node afterwards, as in
+   * Fastify's `onClose` hook. Clients then have five seconds to move.
    * @example
    * web.attach(createServer().listen(8080));
    */
