@@ -57,6 +57,9 @@ export interface Interceptor {
    *
    * Throw to reject the message. It then becomes a dead letter: a tell returns `dropped`, and an ask rejects
    * with ACTOR_INTERCEPTED and the error as its cause.
+   *
+   * For an outbox message, this runs when the handler adds the message, even if the write fails later. `handle` runs
+   * on each attempt to deliver it.
    */
   send?(
     message: Intercepted,
