@@ -19,9 +19,8 @@ async function expectRehearsal(readExport: (folder: string) => Uint8Array | Prom
   const { tried } = await rehearse({
     host: (cluster, store) => hostBank(cluster, store, environment),
     file,
-    // The longest sleep takes two days, and the exports have queued requests to cancel runs.
+    // The longest sleep takes two days.
     skipMs: 172_800_000,
-    expectedCancellations: ['cruise.called off', 'trip.called off'],
   });
   expect(tried.runs).toBeGreaterThan(20);
   expect(environment.calls.map(({ name }) => name)).toEqual(

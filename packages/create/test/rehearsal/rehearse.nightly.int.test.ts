@@ -293,14 +293,15 @@ test('a run that gets stuck later is reported, unlike one that was stuck before 
 test('a step that fails shortly before the end is reported, although it has attempts left', async () => {
   const build = (send: () => unknown) =>
     jobs(async (run) => {
-      await run.sleep('wait', 29 * dayMs);
+      // A rehearsal ends five hours after `skipMs`.
+      await run.sleep('wait', 295 * 60_000);
       await run.step('send', send, { retry: { max: 100 } });
     });
   const file = await exportAfter(
     build(() => 1),
     ({ app }) => app.get('j').start(1),
   );
-  const { causes } = await failureOf(rehearse({ host: build(() => fail('later')), file }));
+  const { causes } = await failureOf(rehearse({ host: build(() => fail('later')), file, skipMs: 0 }));
   expect(causes).toMatchObject([{ kind: 'error', steps: ['send'], ids: ['j'] }]);
 });
 

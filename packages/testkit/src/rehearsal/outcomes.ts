@@ -1,6 +1,11 @@
 // Follows every run and reminder of a rehearsal as it changes, because an ended run may be deleted at once.
 
-import type { ObservedReminder, ObservedRun } from '@actor/core/internal';
+import {
+  type FileRecord,
+  type ObservedReminder,
+  type ObservedRun,
+  queuedCancelName,
+} from '@actor/core/internal';
 import { keyOf, type Problem } from './findings.ts';
 import {
   formatCounts,
@@ -39,6 +44,8 @@ export class Outcomes {
   readonly #runs = new Map<string, ObservedRun>();
   /** The runs whose cancellation the export already had, by the same key. */
   readonly #cancelledBefore = new Map<string, ObservedRun>();
+  /** The runs for which the export has a queued request to cancel, as `type/id`. */
+  readonly #askedToCancel = new Set<unknown>();
   /** The due time of each reminder until a delivery has an outcome, and the number of its successful deliveries. */
   readonly #reminders = new Map<
     string,
@@ -50,6 +57,11 @@ export class Outcomes {
   addStoredRun(run: ObservedRun): void {
     if (run.cancellation !== undefined) this.#cancelledBefore.set(runKeyOf(run), run);
     if (openStates.includes(run.state) && !this.#runs.has(runKeyOf(run))) this.updateRun(run);
+  }
+
+  addStoredMessage({ receiver, text }: FileRecord): void {
+    const { value } = JSON.parse(text) as { readonly value?: { readonly name?: unknown } | null };
+    if (value?.name === queuedCancelName) this.#askedToCancel.add(receiver);
   }
 
   updateRun(run: ObservedRun): void {
@@ -96,7 +108,8 @@ export class Outcomes {
         return [];
       const { why, step, code, isOverdue } = cancellation;
       const name = `${type}.${code ?? why}`;
-      if (isOverdue || (code === undefined && parents.has(parent))) return [];
+      const isRequested = parents.has(parent) || this.#askedToCancel.has(keyOf(run));
+      if (isOverdue || (code === undefined && isRequested)) return [];
       if (expected.includes(type) || expected.includes(name)) return [];
       const message = `The run was cancelled: ${why} (If that is right, add "${name}" to expectedCancellations.)`;
       return [{ kind: 'cancelled', type, id, step, code, message }];
