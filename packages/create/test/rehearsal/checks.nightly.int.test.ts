@@ -110,6 +110,18 @@ test('the report has the deliveries to an entity that the run has created and de
   expect(data).toMatchObject([{ type: 'note', stored: 0, created: 0, deliveries: { go: 1 } }]);
 });
 
+test('a rehearsal that has found a problem soon stops if much is due, and says when', async () => {
+  const onStart = ({ log }: { log: Logger }): void => log.error('no account');
+  const host = notes({ onStart, on: { go() {} } }, { go: tell() });
+  const lines: string[] = [];
+  const options = { host, file: writeExport([note({})]), onProgress: (line: string) => lines.push(line) };
+  const { notTried } = await failureOf(
+    rehearse(options, ({ app }) => app.remind('n', 'often', { cron: '* * * * *' }, message('go') as never)),
+  );
+  expect(notTried).toEqual([expect.stringMatching(/^the time after \d+ of 725 hours/)]);
+  expect(lines.filter((line) => line.startsWith('Skipping'))).toHaveLength(1);
+});
+
 test('NaN from the migration of a state, an event or an item always fails', async () => {
   const host = notes({
     state: () => ({ debts: {} }),

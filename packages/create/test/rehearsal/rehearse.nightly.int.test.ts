@@ -229,19 +229,6 @@ test('reminders fire until skipMs, even beside one that recurs every six hours',
   expect(causes.flatMap(({ ids }) => ids).sort()).toEqual(['bob', 'joe']);
 });
 
-test('a rehearsal that has found a problem soon stops if much is due, and says when', async () => {
-  const file = await exportAfter(host, ({ app }) =>
-    app.remind('ada', 'often', { cron: '* * * * *' }, message('credit', 1)),
-  );
-  const lines: string[] = [];
-  const failing = wallets({ onStart: ({ log }: { log: Logger }) => log.error('no account') });
-  const { notTried } = await failureOf(
-    rehearse({ host: failing, file, onProgress: (line) => lines.push(line) }),
-  );
-  expect(notTried).toEqual([expect.stringMatching(/^the time after \d+ of 725 hours/)]);
-  expect(lines.filter((line) => line.startsWith('Skipping'))).toHaveLength(1);
-});
-
 test('a late reminder whose payload the new code rejects is reported', async () => {
   const file = await exportAfter(host, ({ app }) =>
     app.remind('ada', 'soon', { afterMs: 29 * dayMs }, message('credit', 1)),
