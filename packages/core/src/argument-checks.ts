@@ -3,16 +3,18 @@
 import { configError } from './errors.ts';
 
 const shownValueLengthMax = 60;
+const loneSurrogateText = 'contains half of a character, such as a cut emoji';
+const hasLoneSurrogate = (text: string): boolean => /\p{Surrogate}/u.test(text);
 
 /**
  * Formats an invalid value briefly for an error message. Strings are quoted, so that "5000" can be
  * distinguished from a number. The contents of objects are omitted, because they may be secret.
  */
 export function shown(value: unknown): string {
-  if (typeof value === 'string')
-    return JSON.stringify(
-      value.length > shownValueLengthMax ? `${value.slice(0, shownValueLengthMax)}…` : value,
-    );
+  if (typeof value === 'string') {
+    const start = value.length > shownValueLengthMax ? `${value.slice(0, shownValueLengthMax)}…` : value;
+    return JSON.stringify(start) + (hasLoneSurrogate(value) ? `, which ${loneSurrogateText}` : '');
+  }
   if (typeof value === 'function') return 'a function';
   if (Array.isArray(value)) return 'an array';
   if (typeof value === 'object' && value !== null) return 'an object';
@@ -36,9 +38,9 @@ export function requireWhole(path: string, value: number, least: number, most: n
  * `path` if the value is not a well-formed string of 1 to `most` characters.
  */
 export function requireText(path: string, value: unknown, most: number = 256): void {
-  if (typeof value === 'string' && value !== '' && value.length <= most && !/\p{Surrogate}/u.test(value))
-    return;
-  throw configError(`${path} must be a string of 1 to ${most} characters.`, { path, value });
+  if (typeof value !== 'string' || value === '' || value.length > most)
+    throw configError(`${path} must be a string of 1 to ${most} characters.`, { path, value });
+  if (hasLoneSurrogate(value)) throw configError(`${path} ${loneSurrogateText}.`, { path, value });
 }
 
 /**

@@ -31,4 +31,5 @@ test('an invalid value is shown briefly, without the contents of objects', () =>
     'an object',
   ]);
   expect(shown('x'.repeat(1_000)).length).toBeLessThan(70);
+  expect(shown('ada 😀'.slice(0, -1))).toMatch(/^"ada \\ud83d", which contains half of a character/);
 });

@@ -336,7 +336,7 @@ export function keyReusedError(
 ): ActorError {
   const why =
     use === 'other-payload'
-      ? `${actor} has already handled "${method}" with this key and a different payload. Use a new key for a new request.`
+      ? `${actor} has already handled "${method}" with this key and a different payload, so this call had no effect. If it repeats that request, as a provider's event may with a changed field, treat it as handled. Only a new request needs a new key.`
       : `${actor} has already handled "${method}" with this key and a different subject header. If each user makes a request of their own, put the user's id in the key. If they repeat one request, send it with one subject.`;
   return new ActorError('ACTOR_KEY_REUSED', why, { details: { actor, method } });
 }
