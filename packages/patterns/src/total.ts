@@ -172,7 +172,11 @@ const correctionSchema = (names: readonly string[]) =>
 
 /**
  * Defines exact sums and counts over groups of entities. Pass it to {@link manyEntities}. A total lags by up
- * to a minute.
+ * to a minute. Each change of a member also stores one item with it, in the same write.
+ * If a function throws for a member, or returns a fraction, the member keeps working. The total keeps that member's last
+ * values until the state or the function is fixed, and the CLI's `status` names it.
+ * Reads continue during a recount only if the last one has counted the same `appVersion` on a node that still runs, and
+ * this one has found no difference. Otherwise they reject, and a watch waits.
  * @param name - The entity type of the groups. Their data is stored under this name.
  * @param _members - The entity whose states are summed. It only provides their type.
  * @example
