@@ -38,7 +38,7 @@ test('what an optional field or a union would explain fails until it is listed',
   expect(list((await failureOf(rehearse(options))).causes)).toEqual(found);
   const optionalFields = ['note.meta', 'note.size', 'note.items[].price'];
   await rehearse({ ...options, optionalFields });
-  await expect(rehearse({ ...options, strict: false as never })).rejects.toThrow('UPGRADING.md');
+  await expect(rehearse({ ...options, strict: false })).rejects.toThrow('UPGRADING.md');
 });
 
 const changing = (state: () => object, change: (state: Record<string, unknown>) => unknown, more = {}) =>
