@@ -12,6 +12,9 @@ import type { Counter, Round } from './round.ts';
 /** How long an audit waits for one result. Faults continue meanwhile, so the time covers several of them. */
 const resultTimeoutMs = 300_000;
 const retryMs = 500;
+const erasedReply = 'erased';
+
+type Result<N extends RequestName> = { readonly value: Output<N> };
 
 export class Audit {
   readonly #round: Round;
@@ -51,12 +54,20 @@ export class Audit {
     const answered = sales.filter((sale) => isAnswered(sale) && sale.hasGeneratedKey !== true);
     const stored = await this.#require('listSales', key);
     if (stored === undefined) return;
-    await this.#require('deleteTill', key);
     for (const { responses, ...sale } of answered) {
       const repeat = await this.#require('sell', sale);
       if (repeat === undefined) return;
       responses.push({ isOk: true, value: repeat.value });
-      this.#history.observed.add('replies repeated after a deletion');
+    }
+    await this.#require('deleteTill', key);
+    for (const { responses, ...sale } of answered) {
+      const repeat = await this.#require('sell', sale, { ACTOR_REPLY_EXPIRED: erasedReply });
+      if (repeat === undefined) return;
+      this.#history.observed.add('asks repeated after a deletion');
+      if (repeat.value === erasedReply) continue;
+      // The previous release doesn't erase the replies of a deleted entity.
+      if (this.#cluster.hasRelease) responses.push({ isOk: true, value: repeat.value });
+      else this.#history.violate({ rule: 'not-deleted', details: `${key} still replies to sale ${sale.id}` });
     }
     const afterDeletion = (await this.#require('listSales', key))?.value ?? [];
     this.#history.violate(...checkTill({ key, sales, stored: stored.value, afterDeletion }));
@@ -100,8 +111,12 @@ export class Audit {
   }
 
   /** Like `#retry`, but a timeout is a violation. */
-  async #require<N extends RequestName>(name: N, input: Input<N>): Promise<{ value: Output<N> } | undefined> {
-    const response = await this.#retry(name, input);
+  async #require<N extends RequestName>(
+    name: N,
+    input: Input<N>,
+    valueByCode: Partial<Record<string, Output<N>>> = {},
+  ): Promise<Result<N> | undefined> {
+    const response = await this.#retry(name, input, valueByCode);
     if (response === undefined && !this.#history.hasFailed)
       this.#history.violate({
         rule: 'progress',
@@ -110,17 +125,26 @@ export class Audit {
     return response;
   }
 
-  /** Repeats an idempotent request until it succeeds. Returns undefined after the timeout, or if the run has failed. */
-  async #retry<N extends RequestName>(name: N, input: Input<N>): Promise<{ value: Output<N> } | undefined> {
-    let success: { value: Output<N> } | undefined;
+  /**
+   * Repeats an idempotent request until it succeeds, or fails with a code in `valueByCode`. Returns undefined after the timeout, or if
+   * the run has failed.
+   */
+  async #retry<N extends RequestName>(
+    name: N,
+    input: Input<N>,
+    valueByCode: Partial<Record<string, Output<N>>> = {},
+  ): Promise<Result<N> | undefined> {
+    let result: Result<N> | undefined;
     const attempt = async (): Promise<boolean> => {
       if (this.#history.hasFailed) return true;
       const response = await this.#cluster.request(name, input);
       this.#history.write(name, { input, response });
-      if (response.isOk) success = response;
-      return response.isOk;
+      const expected = response.isOk ? undefined : valueByCode[response.code];
+      if (response.isOk) result = response;
+      else if (expected !== undefined) result = { value: expected };
+      return result !== undefined;
     };
     await pollUntil(attempt, resultTimeoutMs, retryMs);
-    return success;
+    return result;
   }
 }

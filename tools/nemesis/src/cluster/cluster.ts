@@ -40,6 +40,11 @@ export class Cluster {
     return [...this.#nodes].sort((a, b) => a.slot - b.slot);
   }
 
+  /** True if the nodes start on the previous release. */
+  get hasRelease(): boolean {
+    return this.#options.release !== undefined;
+  }
+
   get database(): Database {
     if (this.#database === undefined) throw new Error('This run has no database.');
     return this.#database;
