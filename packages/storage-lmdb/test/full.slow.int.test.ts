@@ -78,7 +78,7 @@ test.each(['write', 'sync'] as const)(
   },
 );
 
-test('small writes that touch many index pages are rejected before the file outgrows its preallocated space', async () => {
+test('small writes that touch many index pages stay within the preallocated space of a full disk', async () => {
   const disk = fullDisk();
   const store = lmdbStateStore({ dir: root })({
     runtime: systemRuntime(),
@@ -99,13 +99,11 @@ test('small writes that touch many index pages are rejected before the file outg
     await Promise.all(
       keys.slice(at, at + 20).map((key) => save(key, 1, { fields: {}, places: placesOf(key) })),
     );
-  const dropRows = () => Promise.all(keys.filter((_, at) => at % 2 === 0).map((key) => save(key, 2)));
+  const sizeOfFile = async (): Promise<number> => (await stat(join(root, 'states.mdb'))).size;
+  const sizeBytes = await sizeOfFile();
   disk.without = 'write';
-  await expect(dropRows()).rejects.toMatchObject({ code: 'ACTOR_STORAGE_FULL' });
-  disk.without = 'nothing';
-  await dropRows();
-  // LMDB itself may add a few single pages.
-  expect((await stat(join(root, 'states.mdb'))).size % 4_194_304).toBeLessThan(65_536);
+  await Promise.all(keys.filter((_, at) => at % 2 === 0).map((key) => save(key, 2)));
+  expect(await sizeOfFile()).toBe(sizeBytes);
 });
 
 /** Starts a store, and fills its disk once the file has `initialCount` states. Then it adds states until one is rejected. */
