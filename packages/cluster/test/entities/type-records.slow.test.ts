@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import { type ClusterConfig, type ClusterManager, replicatedState } from '../../src/index.ts';
 import { database } from '../queries/shop.ts';
-import { World } from '../world.ts';
+import { LogRecorder, World } from '../world.ts';
 
 type State = Record<string, unknown>;
 type App = (cluster: ClusterManager, store: StateStoreFactory) => unknown;
@@ -66,10 +66,22 @@ describe.each(['a database', 'a database and a consensus', 'a replicated store']
     expect(reasonsOf('a')).toMatch(
       /^ACTOR_CONFIG_INVALID: .*"balance" is gone, "cents" is new.*start afresh/,
     );
-    expect(reasonsOf('a')).toContain('1: { state: (old) => ({ ...old, cents: <number> }) }');
+    expect(reasonsOf('a')).toContain('1: { state: (old: <its old type>) => ({ ...old, cents: <number> }) }');
     await expect(settle(entity('a').get())).rejects.toThrow('without a migrate step');
     await deploy({ a: appOf(migrated) });
     expect(await settle(entity('a').get())).toEqual({ cents: 500 });
+  });
+
+  test('a refusal is logged once, however many types it stops', async () => {
+    const log = new LogRecorder();
+    await withWallet(appOf(note, wallet, account));
+    await deploy({ a: appOf(note, inCents, account) }, 'a', { logger: log.logger });
+    expect(log.lines.filter(({ level }) => level === 'warn')).toMatchObject([
+      {
+        message: expect.stringContaining("doesn't match the stored data"),
+        fields: { err: { message: expect.stringContaining('"wallet" has changed without a migrate step') } },
+      },
+    ]);
   });
 
   test('each state version has its own outline, so a rollback starts and a changed step is refused', async () => {

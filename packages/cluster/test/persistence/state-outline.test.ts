@@ -48,12 +48,16 @@ test('a state that contains itself has an outline', () => {
 });
 
 test.each([
-  [{ a: 0 }, { a: 0, b: '' }, '3: { additive: true, state: (old) => ({ ...old, b: <string> }) }'],
-  [{ a: 0 }, { b: 0 }, '3: { state: (old) => ({ ...old, b: <number> }) }'],
+  [
+    { a: 0 },
+    { a: 0, b: '' },
+    '3: { additive: true, state: (old: <its old type>) => ({ ...old, b: <string> }) }',
+  ],
+  [{ a: 0 }, { b: 0 }, '3: { state: (old: <its old type>) => ({ ...old, b: <number> }) }'],
   [
     { a: {} },
     { a: { 'b-c': undefined } },
-    '3: { additive: true, state: (old) => ({ ...old, a: { ...old.a, "b-c": undefined } }) }',
+    '3: { additive: true, state: (old: <its old type>) => ({ ...old, a: { ...old.a, "b-c": undefined } }) }',
   ],
 ])('the step from %o to %o is drafted', (before, after, step) => {
   expect(draftMigration(3, changes(before, after))).toBe(step);

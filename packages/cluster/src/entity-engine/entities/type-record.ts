@@ -139,7 +139,7 @@ export class TypeRecord {
     const version = stateVersionOf(config);
     const changes = this.findChangesSince(outlines, version) ?? [];
     if (changes.length === 0) return undefined;
-    return `The state of "${type}" has changed without a migrate step: ${describeChanges(changes)}. Add this step to "migrate" in its definition, and fill in the values: ${draftMigration(version, changes)}`;
+    return `The state of "${type}" has changed without a migrate step: ${describeChanges(changes)}. Add this step to "migrate" in its definition, and fill in the placeholders: ${draftMigration(version, changes)}`;
   }
 
   /** Returns how `state()` differs from its outline for a state version, or undefined if either is unknown. */

@@ -79,10 +79,10 @@ export function describeChanges(changes: readonly OutlineChange[]): string {
   return texts.join(', ');
 }
 
-/** Returns the code of a `migrate` step for the changes, with a placeholder such as `<number>` for each new value. */
+/** Returns the code of a `migrate` step for the changes, with placeholders for the old type and each new value. */
 export function draftMigration(version: number, changes: readonly OutlineChange[]): string {
   const isAdditive = changes.every(({ before }) => before === undefined);
-  return `${version}: { ${isAdditive ? 'additive: true, ' : ''}state: (old) => (${draftValue('old', changes, 0)}) }`;
+  return `${version}: { ${isAdditive ? 'additive: true, ' : ''}state: (old: <its old type>) => (${draftValue('old', changes, 0)}) }`;
 }
 
 function draftValue(old: string, changes: readonly OutlineChange[], depth: number): string {
