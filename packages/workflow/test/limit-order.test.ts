@@ -11,12 +11,13 @@ const stepMs = 1_000;
 async function startQueue(urgent = ['urgent']) {
   const world = new World();
   const order: string[] = [];
-  const faults = { rejects: (_: Intercepted): boolean => false };
+  const faults = { rejects: (_: Intercepted): boolean => false, replyDelayMs: (_: Intercepted) => 0 };
   world.interceptors = [
     {
       handle(message, next) {
         if (faults.rejects(message)) throw new ActorError('ACTOR_SHARD_MOVING', 'The shard is moving.');
-        return next();
+        const [delayMs, reply] = [faults.replyDelayMs(message), next()];
+        return delayMs === 0 ? reply : world.sleep(delayMs).then(() => reply);
       },
     },
   ];
@@ -55,6 +56,29 @@ test.each([
   let failures = 0;
   faults.rejects = ({ name }) => name === failing && (failures += 1) === 1;
   expect(await started(2)).toEqual(['urgent', 'ordinary']);
+});
+
+test('a queued run keeps its place if its request for the offered slot times out', async () => {
+  const urgent = ids(8, 'urgent-');
+  const { faults, started } = await startQueue(urgent);
+  // The limit has just reread its queue by then, so only the run itself can keep its place.
+  await started(7);
+  let requests = 0;
+  faults.replyDelayMs = ({ name }) => (name === 'take' && (requests += 1) === 1 ? 7_000 : 0);
+  expect(await started(9)).toEqual([...urgent, 'ordinary']);
+});
+
+test('runs stay queued while the cluster is paused, and start in order after the resume', async () => {
+  const urgent = ids(3, 'urgent-');
+  const { world, code, started } = await startQueue(urgent);
+  await world.stop('a');
+  world.startPaused = true;
+  const runs = await world.node('a', code);
+  await world.pass(20_000);
+  const { items } = await world.settle(runs.find({ where: { limit: 'one' } }));
+  expect(items.map(({ id }) => id)).toEqual([...urgent, 'ordinary']);
+  await world.settle(world.cluster('a').resume());
+  expect(await started(4)).toEqual([...urgent, 'ordinary']);
 });
 
 test('a queued run keeps its place if it loses its lease while it accepts a slot', async () => {

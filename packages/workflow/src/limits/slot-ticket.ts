@@ -79,8 +79,9 @@ export class SlotTicket {
       try {
         return await this.#take(acquireTimeoutMs, undefined);
       } catch (error) {
-        // The limit replies to a parked step only when a slot is free again.
-        if (!this.isParked || !isActorError(error, 'ACTOR_ASK_TIMEOUT')) return false;
+        // The limit may have granted the offered slot, which would then go to a later step. It also replies to a parked
+        // step only when a slot is free again.
+        if (!this.#isInvited || !isActorError(error, 'ACTOR_ASK_TIMEOUT')) return false;
       }
     }
   }
