@@ -1,6 +1,7 @@
 // A node is refused if its code doesn't match the stored data: if a state has changed without a step, or a type is dropped.
 
 import { ask, durable, type Migrations, protocol, type StateStoreFactory } from '@actor/core';
+import { pause } from '@actor/core/plugin';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import { type ClusterConfig, type ClusterManager, replicatedState } from '../../src/index.ts';
@@ -264,4 +265,25 @@ describe.each(['a database', 'a database and a consensus', 'a replicated store']
     await deploy({ a: appOf(note) });
     expect(reasonsOf('a')).toBe('');
   });
+});
+
+test('nodes that start at once on a slow store do not keep each other from recording their types', async () => {
+  const { factory } = database();
+  const slowStore: StateStoreFactory = (context) =>
+    new Proxy(factory(context), {
+      get(target, name) {
+        const value = Reflect.get(target, name);
+        if (name !== 'read' && name !== 'load' && name !== 'save') return value;
+        const { runtime } = context;
+        return (...given: unknown[]) =>
+          pause(runtime, 100 + 200 * runtime.random()).then(() => value(...given));
+      },
+    });
+  const names = [...'abcdefghi'];
+  const app = appOf(...[...'tuvwxyz'].map((type) => define(type, () => ({ balance: 0 }))));
+  for (const name of names)
+    app(world.make(name, { joinAddresses: names.map((other) => `${other}.test:1`) }), slowStore);
+  await settle(Promise.all(names.map((name) => world.node(name).start())));
+  await advance(25_000);
+  expect(names.map(reasonsOf).join('')).toBe('');
 });

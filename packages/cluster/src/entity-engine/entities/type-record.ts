@@ -66,7 +66,8 @@ const keyOf = (type: string): string => `${type}:outline`;
 const sampleId = '0';
 /** A write fails if another node writes the same record at the same time. */
 const writeAttemptsMax = 10;
-const writeRetryMaxMs = 100;
+const writeRetryMinMs = 100;
+const writeRetryMaxMs = 5_000;
 const afresh = 'In development, you can instead start afresh: stop the application, and delete its data.';
 
 export class TypeRecord {
@@ -179,7 +180,8 @@ export class TypeRecord {
   #writeOnce(): Promise<void> {
     const { runtime, logger, type } = this.#options;
     return (this.#write ??= outsideAsyncContext(runtime, async () => {
-      for (let attempt = 1; !this.#isStored; attempt += 1)
+      for (let attempt = 1; !this.#isStored; attempt += 1) {
+        const startMs = runtime.monotonicMs();
         try {
           await this.#tryWrite();
           this.#isStored = true;
@@ -188,13 +190,16 @@ export class TypeRecord {
             // The node must start, so that it can delete data. Its next start tries again.
             logger.warn({ err: error, entities: type }, 'failed to record the outline of a state');
             this.#isStored = true;
-          } else if (isActorError(error, 'ACTOR_LEASE_LOST') && attempt < writeAttemptsMax)
-            await pause(runtime, runtime.random() * writeRetryMaxMs);
-          else {
+          } else if (isActorError(error, 'ACTOR_LEASE_LOST') && attempt < writeAttemptsMax) {
+            // The backoff must leave time for a whole attempt of another node, or each would keep failing the other's.
+            const backoffMs = Math.max(writeRetryMinMs, 2 * attempt * (runtime.monotonicMs() - startMs));
+            await pause(runtime, runtime.random() * Math.min(writeRetryMaxMs, backoffMs));
+          } else {
             if (error === this.#refusal) this.#withdraw();
             throw error;
           }
         }
+      }
     }).finally(() => (this.#write = undefined)));
   }
 
