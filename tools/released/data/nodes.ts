@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import { ClusterManager, replicatedState } from '@actor/cluster';
-import { type Runtime, silentLogger, systemRuntime } from '@actor/core';
+import { type Interceptor, type Runtime, silentLogger, systemRuntime } from '@actor/core';
 import { postgres } from '@actor/postgres';
 import { fileStorage, raft } from '@actor/raft';
 import { lmdbReplica, lmdbStateStore, lmdbStorage } from '@actor/storage-lmdb';
@@ -31,6 +31,7 @@ export interface NodesOptions {
   readonly segmentBytes: number;
   /** Starts the nodes in maintenance mode, which an import needs. */
   readonly maintenance?: boolean;
+  readonly interceptors?: readonly Interceptor[] | undefined;
 }
 
 export class Nodes {
@@ -68,6 +69,7 @@ export class Nodes {
       logger: silentLogger,
       runtime,
       maintenance: this.#options.maintenance,
+      interceptors: this.#options.interceptors,
       // The nodes of a cluster share one event loop here, and Raft renews a lease only if its turns are short.
       leaseMs: this.#options.backend === 'raft-cluster' ? 8_000 : 2_000,
       // After this timeout, requests fail at once instead of waiting for a slow election.

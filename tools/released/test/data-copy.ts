@@ -3,7 +3,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { StateStoreFactory } from '@actor/core';
+import type { Interceptor, StateStoreFactory } from '@actor/core';
 import { postgres } from '@actor/postgres';
 import pg from 'pg';
 import { afterAll, beforeAll, describe, expect, vi } from 'vitest';
@@ -116,7 +116,7 @@ export type OpenCopy = ReturnType<typeof open>;
 export function open(
   fixture: Fixture,
   backend: Backend,
-  options: { afterMs: number; isSameServer: boolean; hasWrongStore?: true },
+  options: { afterMs: number; isSameServer: boolean; hasWrongStore?: true; interceptors?: Interceptor[] },
 ) {
   let deployment: Deployment;
   let node: AppNode;
@@ -132,6 +132,7 @@ export function open(
       hasTravel: fixture.observed.travel !== undefined,
       hasTheater: fixture.observed.theater !== undefined,
       store: options.hasWrongStore && createEmptyStore(),
+      interceptors: options.interceptors,
     });
     node = await deployment.startAll();
     // A restored PostgreSQL database starts paused.

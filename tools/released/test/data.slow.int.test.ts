@@ -1,8 +1,8 @@
 // Tests that the current packages open the data that a release left behind in a crash: nothing is lost, and unfinished work resumes.
 // `data/write-bank.ts` shows what the data contains. Node clocks are relative to the date in the data, not to the real date.
 
-import { reliable } from '@actor/core';
-import { expect, test } from 'vitest';
+import { type Interceptor, reliable } from '@actor/core';
+import { beforeAll, expect, test } from 'vitest';
 import { isChange, profile } from '../data/application.ts';
 import type { Fixture } from '../data/fixture.ts';
 import type { Backend } from '../data/nodes.ts';
@@ -21,12 +21,28 @@ import { testIdleTrips, testTripEnds, testTripUndos } from './data-trips.ts';
 
 function testOneMinuteLater(fixture: Fixture, backend: Backend, release: string): void {
   const { observed } = fixture;
+  // A limit skips a run that is unreachable for 30 seconds, and on a busy machine the nodes can need longer to open
+  // the store. So the limit gets no message, and doesn't start, until its first run has replied.
+  let isUrgentRunReachable = false;
+  const holdBackLimit: Interceptor = {
+    hasContext: () => false,
+    send({ recipient }, next) {
+      if (!isUrgentRunReachable && recipient === 'entity://workflow-limit/printer')
+        throw new Error('Not yet.');
+      return next();
+    },
+  };
   const copy = open(fixture, backend, {
     // Writing the data with the theater took over two minutes of its clock.
     afterMs: observed.theater === undefined ? 60_000 : 180_000,
     isSameServer: true,
+    interceptors: [holdBackLimit],
   });
   const { node, callNames, waitForCall, read, job, result, keyBeforeCrash } = copy;
+  beforeAll(async () => {
+    await job('queued-urgent').status(longTimeout);
+    isUrgentRunReachable = true;
+  });
 
   test('workflow steps that were in progress run again with the same idempotency key', async () => {
     for (const name of [
