@@ -179,6 +179,9 @@ export async function expectShop(shop: Shop, hasIndex = true): Promise<void> {
     .poll(() => cluster.inspect().entities?.find(({ kind }) => kind === 'cart')?.count, { timeout: 30_000 })
     .toBeGreaterThanOrEqual(3);
   for (const number of [0, 20, 40]) await addWithKey(shop, oddId, number);
+  await expect(reliable(carts.get(oddId)).tell.add(2, { key: 'key-1' })).rejects.toMatchObject({
+    code: 'ACTOR_KEY_REUSED',
+  });
   await addWithKey(shop, 'deleted', 0);
   await carts.get(oddId).ask.note(['three']);
   expect(await carts.get(oddId).ask.read()).toEqual({

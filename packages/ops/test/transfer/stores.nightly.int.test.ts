@@ -45,13 +45,25 @@ async function exportShop(backend: Backend, file: string, hasIndex = true): Prom
   await cluster.stop();
 }
 
+/** Parses a record as cluster version 9 stores it: replies have short hashes, and replies and runs no undefined fields. */
+function toCompact(line: string): unknown {
+  if (!/^\{"record":("reply"|"entity","type":"approval")/.test(line)) return JSON.parse(line);
+  const short = line
+    .replace(/^(\{"record":"reply".*?"key":"[^"]{12})[^"]*/, `$1${'A'.repeat(10)}`)
+    .replace(/("request":"[^"]{8})[^"]*/, '$1');
+  return JSON.parse(short, (_, value: unknown) => ('$undefined' in Object(value) ? undefined : value));
+}
+
 /** Imports a file, and checks that the store exports the same records. Resolves with the new file. */
 async function passThrough(backend: Backend, file: string, hasIndex = true): Promise<string> {
   const { ops, cluster } = await start(backend, true, hasIndex);
   expect(await ops(['import', file])).toMatchObject({ code: 0 });
   expect(await ops(['export', `${file}+`])).toMatchObject({ code: 0 });
+  const isCompact = cluster.committedVersion.isActive(9);
   await cluster.stop();
-  expect(comparable(`${file}+`)).toEqual(comparable(file));
+  const [before, after] = [comparable(file), comparable(`${file}+`)];
+  if (isCompact) expect(after.map((line): unknown => JSON.parse(line))).toEqual(before.map(toCompact));
+  else expect(after).toEqual(before);
   return `${file}+`;
 }
 
@@ -79,6 +91,7 @@ test('every kind of data moves from LMDB through memory to Raft, and back to LMD
     'keys',
     'message',
     'remembered',
+    'reply',
   ]);
   expect(readLines(file)).toContainEqual(expect.stringMatching(/"id":"events",.*"events":\[/));
   for (const backend of [
@@ -208,7 +221,11 @@ async function expectDeletedAfterImport(file: string): Promise<void> {
   const { carts } = await start(target, false, false);
   await reliable(carts.get('ann')).tell.add(1, { key: 'once' });
   expect(await carts.get('ann').ask.read()).toMatchObject({ total: 0 });
-  expect(comparable(file)).toEqual([expect.stringContaining('"record":"deleted-keys"')]);
+  // The deletion has erased the payload's hash from the record of the key "once".
+  expect(comparable(file)).toEqual([
+    expect.stringContaining('"record":"deleted-keys"'),
+    expect.stringMatching(/^\{"record":"reply",.*,"value":\{"request":""\}\}$/),
+  ]);
 }
 
 test('a deletion whose cleanup was interrupted keeps its deduplication keys, and its entity stays deleted', async () => {
