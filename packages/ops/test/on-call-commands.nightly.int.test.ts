@@ -132,10 +132,15 @@ test('a tell is reported as handled only if its key is certain to be new', async
   const { command } = await start();
   expect((await command('entities call device d store 8')).out).toBe('device/d has handled "store".\n');
   await command('entities call device d store 16 --key=k');
-  expect((await command('entities call device d store 32 --key=k')).out).toContain('or ignored it');
-  expect((await command('entities call device d store 32 --key=k --json')).out).toContain(
+  expect((await command('entities call device d store 16 --key=k')).out).toContain('or ignored it');
+  expect((await command('entities call device d store 16 --key=k --json')).out).toContain(
     '"mayBeDuplicate":true',
   );
+  expect(await command('entities call device d store 32 --key=k')).toMatchObject({
+    code: 3,
+    out: '',
+    stderr: expect.stringContaining('ACTOR_KEY_REUSED'),
+  });
 });
 
 test("no command prints a user's terminal controls, and JSON keeps their value", async () => {
