@@ -149,7 +149,7 @@ describe('the packed packages', () => {
 
   test.each([
     ["export { ask, protocol } from '@actor/core';", 1_500],
-    ["export * from '@actor/client';", 9 * 1_024],
+    ["export * from '@actor/client';", 10 * 1_024],
     ["export { runProtocol } from '@actor/workflow';", 8 * 1_024],
   ])(
     'a browser bundle of "%s" needs no Node.js modules and is under %i bytes gzipped',

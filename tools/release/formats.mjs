@@ -23,6 +23,8 @@ const locators = [
   { name: 'runtime/system-worker-url', test: /system-worker-url\.js$/ },
   { name: 'cli/dev-hook-url', test: /dev-hook-url\.js$/ },
 ];
+/** The small modules of core that declare a contract. Each would be a file of its own, because other entry points use it. */
+const declarations = { name: 'declarations', test: /contract[/\\](protocol|collection|presence|topic)\.js$/ };
 
 /**
  * Writes the ES modules and the CommonJS files of one package.
@@ -45,7 +47,7 @@ export async function buildFormats(source, entryPoints, targets) {
       entryFileNames: '[name].js',
       chunkFileNames: ({ name }) =>
         locators.some((one) => one.name === name) ? '[name].js' : 'shared-[hash].js',
-      codeSplitting: { groups: locators },
+      codeSplitting: { groups: [...locators, declarations] },
       minifyInternalExports: false,
       comments: { annotation: true, jsdoc: false },
       sourcemap: compiled.every((path) => existsSync(`${path}.map`)),

@@ -7,6 +7,7 @@ import { toIssues, type OptionRule } from './option-rule.ts';
  * Creates a rule from a predicate.
  * @param what - completes the phrase "must be …"
  */
+/* @__NO_SIDE_EFFECTS__ */
 export const that =
   (isRight: (value: unknown) => boolean, what: string): OptionRule =>
   (value, show) =>
@@ -27,7 +28,7 @@ export const limit: OptionRule = that(
   'a whole number of at least 1',
 );
 
-export const finite: OptionRule = that(Number.isFinite, 'a finite number');
+export const finite: OptionRule = that((value) => Number.isFinite(value), 'a finite number');
 
 export const date: OptionRule = that(
   (value) => Object.prototype.toString.call(value) === '[object Date]' && Number(value) >= 0,
@@ -104,6 +105,7 @@ export const listOf =
       : `must be an array, not ${show(value)}`;
 
 /** Accepts an object that has these methods. */
+/* @__NO_SIDE_EFFECTS__ */
 export const has =
   (...methods: readonly string[]): OptionRule =>
   (value, show) => {

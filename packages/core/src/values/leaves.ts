@@ -6,12 +6,16 @@ import { typeTag } from './object-kind.ts';
 
 type Bytes = ArrayBuffer | ArrayBufferView;
 
-export const viewTypes: ReadonlyMap<string, new (memory: ArrayBuffer) => ArrayBufferView> = new Map(
-  [
+export const viewTypes: ReadonlyMap<string, new (memory: ArrayBuffer) => ArrayBufferView> =
+  /* @__PURE__ */ mapViewTypes();
+
+function mapViewTypes(): typeof viewTypes {
+  const types = [
     ...[Int8Array, Uint8Array, Uint8ClampedArray, Int16Array, Uint16Array, Int32Array, Uint32Array],
     ...[Float32Array, Float64Array, BigInt64Array, BigUint64Array, DataView],
-  ].map((type) => [type.name, type]),
-);
+  ];
+  return new Map(types.map((type) => [type.name, type]));
+}
 
 export const isBytes = (leaf: object): leaf is Bytes => 'byteLength' in leaf;
 

@@ -7,7 +7,7 @@ const depthMax = 8;
  * a string, array or object. It is the most that they take when encoded.
  */
 const valueOverheadBytes = 9;
-const encoder = new TextEncoder();
+const encoder = /* @__PURE__ */ new TextEncoder();
 
 export class PlainDataCopier {
   #remainingBytes: number;
