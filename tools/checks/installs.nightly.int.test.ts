@@ -49,9 +49,15 @@ describe('with pnpm', () => {
     expect(run(folder, 'node_modules/.bin/actor', '--help')).toContain('Usage: npx @actor/serve ');
   });
 
-  test('the second command in the README of testkit installs all that its client imports', () => {
-    const folder = installAsInReadme('packages/testkit', 1);
-    writeFileSync(join(folder, 'main.js'), `${importsOf(['@actor/testkit/client'])}console.log('loaded');`);
+  test.each([
+    ['testkit', 'client'],
+    ['workflow', 'testkit'],
+  ])('the second command in the README of %s installs all that its %s imports', (short, entry) => {
+    const folder = installAsInReadme(`packages/${short}`, 1);
+    writeFileSync(
+      join(folder, 'main.js'),
+      `${importsOf([`@actor/${short}/${entry}`])}console.log('loaded');`,
+    );
     expect(run(folder, process.execPath, 'main.js')).toBe('loaded\n');
   });
 
@@ -66,6 +72,7 @@ describe('with pnpm', () => {
         '@actor/client/react',
         '@actor/serve/postgres',
         '@actor/testkit/client',
+        '@actor/workflow/testkit',
       ];
       const names = entryPoints.filter((name) => name.startsWith(manifest.name) && !optional.includes(name));
       writeFileSync(join(folder, 'main.js'), `${importsOf(names)}console.log('loaded');`);
