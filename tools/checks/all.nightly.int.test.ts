@@ -54,7 +54,7 @@ describe('@actor/all, installed from the git URL or from `npm pack` in the root'
   test('@actor/all includes the CLI', () => {
     expect(run(folder, 'npx', '--no-install', '@actor/all', '--help')).toContain('Usage: npx @actor/all ');
     expect(run(folder, 'npx', '--no-install', 'actor', '--help')).toMatch(
-      /actor cluster FILE.*actor status/s,
+      /^Usage: npx --no-install actor .*\n {2}status .*\n {2}cluster <file> /s,
     );
   });
 
