@@ -6,7 +6,9 @@ import { once } from 'node:events';
 import { createReadStream, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { toSortedJson } from '@actor/core/internal';
 import { expect, test } from 'vitest';
+import { toCompactRecord } from '../../ops/test/transfer/compact-record.ts';
 import { isFullSizeOn } from '../../testkit/test/rotation.mjs';
 import { freePorts } from '../../../tools/testing/free-port.mjs';
 import { buildImage, type Image, type Variables } from './containers.int.ts';
@@ -81,31 +83,43 @@ async function runOps(
 }
 
 /** Counts the records of a file by kind and type, and hashes them regardless of their order. */
-async function summarize(file: string): Promise<{ counts: Record<string, number>; hash: bigint }> {
+async function summarize(
+  file: string,
+  normalize = (line: string) => line,
+): Promise<{ counts: Record<string, number>; hash: bigint }> {
   const summary = { counts: {} as Record<string, number>, hash: 0n };
   for await (const line of createInterface(createReadStream(join(apps.scratch, file)))) {
     const { record, type } = JSON.parse(line) as { record: string; type?: string };
     if (type === undefined) continue;
     summary.counts[`${record} ${type}`] = (summary.counts[`${record} ${type}`] ?? 0) + 1;
-    summary.hash += createHash('sha256').update(line).digest().readBigUInt64BE();
+    summary.hash += createHash('sha256').update(normalize(line)).digest().readBigUInt64BE();
   }
   return summary;
 }
 
-/** Imports a file in maintenance mode, and checks that the store then exports exactly the same records. */
+/**
+ * Imports a file in maintenance mode, and checks that the store then exports the same records.
+ * @param becomesCompact - true if the file is from a cluster without a consensus, which has no compact forms
+ */
 async function moveInto(
   label: string,
   start: (env: Variables) => ReturnType<typeof startNodes>,
   file: string,
+  becomesCompact = false,
 ): Promise<void> {
   const nodes = await start(maintenance);
   await runOps(`into ${label}`, nodes[0], 'import', file);
   await runOps(`from ${label}`, nodes[0], 'export', `copy-of-${file}`);
   await kill(nodes);
-  const summary = await summarize(file);
+  const summary = await summarize(file, (line) =>
+    becomesCompact ? toSortedJson(toCompactRecord(line, 'order')) : line,
+  );
   console.log(summary.counts);
   expect(summary.counts['entity cart']).toBe(cartCount);
-  expect(await summarize(`copy-of-${file}`)).toEqual(summary);
+  const copy = await summarize(`copy-of-${file}`, (line) =>
+    becomesCompact ? toSortedJson(JSON.parse(line)) : line,
+  );
+  expect(copy).toEqual(summary);
 }
 
 async function exportFrom(
@@ -167,7 +181,7 @@ test(
     await kill([first]);
 
     await exportFrom('LMDB', onLmdb, 'lmdb.jsonl');
-    await moveInto('Raft', onRaft, 'lmdb.jsonl');
+    await moveInto('Raft', onRaft, 'lmdb.jsonl', true);
     const raftNodes = await onRaft({});
     await ship(raftNodes[0], 0, orderCount / 5);
     await kill(raftNodes);

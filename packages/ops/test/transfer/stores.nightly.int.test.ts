@@ -15,6 +15,7 @@ import { fileStorage, raft } from '@actor/raft';
 import { lmdbReplica, lmdbStateStore } from '@actor/storage-lmdb';
 import { expect, onTestFinished, test } from 'vitest';
 import { hasPostgres, PostgresServer } from '../../../postgres/test/server.int.ts';
+import { toCompactRecord } from './compact-record.ts';
 import { createFolder, expectShop, fillShop, oddId, readLines, type Shop, startShop } from './shop.int.ts';
 
 /** Creates the store and the options for a node. Each call opens the same data. */
@@ -45,15 +46,6 @@ async function exportShop(backend: Backend, file: string, hasIndex = true): Prom
   await cluster.stop();
 }
 
-/** Parses a record as cluster version 9 stores it: replies have short hashes, and replies and runs no undefined fields. */
-function toCompact(line: string): unknown {
-  if (!/^\{"record":("reply"|"entity","type":"approval")/.test(line)) return JSON.parse(line);
-  const short = line
-    .replace(/^(\{"record":"reply".*?"key":"[^"]{12})[^"]*/, `$1${'A'.repeat(10)}`)
-    .replace(/("request":"[^"]{8})[^"]*/, '$1');
-  return JSON.parse(short, (_, value: unknown) => ('$undefined' in Object(value) ? undefined : value));
-}
-
 /** Imports a file, and checks that the store exports the same records. Resolves with the new file. */
 async function passThrough(backend: Backend, file: string, hasIndex = true): Promise<string> {
   const { ops, cluster } = await start(backend, true, hasIndex);
@@ -62,7 +54,10 @@ async function passThrough(backend: Backend, file: string, hasIndex = true): Pro
   const isCompact = cluster.committedVersion.isActive(9);
   await cluster.stop();
   const [before, after] = [comparable(file), comparable(`${file}+`)];
-  if (isCompact) expect(after.map((line): unknown => JSON.parse(line))).toEqual(before.map(toCompact));
+  if (isCompact)
+    expect(after.map((line): unknown => JSON.parse(line))).toEqual(
+      before.map((line) => toCompactRecord(line, 'approval')),
+    );
   else expect(after).toEqual(before);
   return `${file}+`;
 }
