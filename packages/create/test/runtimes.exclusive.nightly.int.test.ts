@@ -79,7 +79,7 @@ describe.each(['Bun', 'Deno'])('on %s', (runtime) => {
   test('a node that has only a secret exits, and names the variables to set', async () => {
     const image = imageOf('raft/shop');
     const cluster = { NODE_NAME: 'one', NODE_HOST: '127.0.0.1', NODES: '127.0.0.1:8081' };
-    const env = { ...image.env, ...cluster, CLUSTER_SECRET: 's'.repeat(32) };
+    const env = { ...image.env, ...cluster, DATA_DIR: join(folder, 'data'), CLUSTER_SECRET: 's'.repeat(32) };
     const program = apps.launch({ ...image, env }, ...args);
     expect(await once(program.process, 'close')).toEqual([1, null]);
     expect(program.output).toMatch(new RegExp(`^${runtime} .*CLUSTER_SECRET.*CLUSTER_CERT_FILE.*\n$`));
