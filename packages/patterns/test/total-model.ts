@@ -1,6 +1,6 @@
 // Checks a total against a model that adds up the acknowledged calls of each meter's user.
 import { defineApp } from '@actor/cluster';
-import { live, reliable } from '@actor/core';
+import { isActorError, live, reliable } from '@actor/core';
 import { expect } from 'vitest';
 import { manyEntities } from '../src/index.ts';
 import { type Faults, inBatches, withFaults } from './faults.ts';
@@ -22,6 +22,12 @@ const hostWith = (isBroken: () => boolean) =>
 type Sim = Faults<ReturnType<ReturnType<typeof hostWith>>>;
 type Meter = { readonly id: string; tenant: string; amps: number };
 
+/** A deletion is a plain ask, which waits for a new owner for only ten seconds. */
+function ignoreFailover(error: unknown): false {
+  if (isActorError(error, 'ACTOR_SHARD_MOVING')) return false;
+  throw error;
+}
+
 /** Makes one random change to a meter and its model, and returns the energy that it has recorded. */
 async function change({ random, call, until }: Sim, meter: Meter): Promise<number> {
   const { id } = meter;
@@ -40,7 +46,7 @@ async function change({ random, call, until }: Sim, meter: Meter): Promise<numbe
     await random.pick([
       () => send('erase'),
       () => send('endsIn', random.below(5_000)),
-      () => call((app) => app.delete(id, { timeoutMs })),
+      () => until(() => call((app) => app.delete(id, { timeoutMs }).then(() => true, ignoreFailover))),
     ])();
     await until(async () => !(await call((app) => app.exists(id))));
     Object.assign(meter, { tenant: '', amps: 0 });
