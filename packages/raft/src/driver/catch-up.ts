@@ -61,6 +61,7 @@ export class CatchUp {
       runtime,
       logger,
       chunkBytes: store.chunkBytes,
+      writtenBytes: () => retention.writtenBytes,
       capture: (indexMin) => {
         if (core.role !== 'leader' || core.appliedIndex < Math.max(indexMin, 1)) return undefined;
         const { index, term, configuration } = core.markAt(core.appliedIndex);

@@ -21,7 +21,7 @@ export interface LogReader {
 }
 
 interface Commit extends LogPosition {
-  /** The total of the journal and of the rebuilt data at the time of the commit. */
+  /** The value of `writtenBytes` at the time of the commit. */
   readonly writtenBytes: number;
 }
 
@@ -50,14 +50,15 @@ export class LogRetention {
     this.add(core.markAt(core.appliedIndex));
   }
 
-  get #writtenBytes(): number {
+  /** The total of the journal and of the rebuilt data. */
+  get writtenBytes(): number {
     return this.#options.journal.writtenBytes + this.#options.replica.expandedBytes;
   }
 
   /** Records a commit of the machine's storage in the log. */
   add(mark: SnapshotMark): void {
     const { number: group, journal } = this.#options;
-    this.#commits.push({ index: mark.index, term: mark.term, writtenBytes: this.#writtenBytes });
+    this.#commits.push({ index: mark.index, term: mark.term, writtenBytes: this.writtenBytes });
     if (mark.index <= this.#markedIndex) return;
     this.#markedIndex = mark.index;
     journal.write({ group, snapshot: toStoredMark(mark) });
@@ -67,7 +68,7 @@ export class LogRetention {
   restart(): void {
     const { number, log } = this.#options;
     const { base } = log.state(number);
-    this.#commits = [{ index: base.index, term: base.term, writtenBytes: this.#writtenBytes }];
+    this.#commits = [{ index: base.index, term: base.term, writtenBytes: this.writtenBytes }];
     this.#droppedIndex = Math.max(this.#droppedIndex, base.index);
   }
 
@@ -76,7 +77,7 @@ export class LogRetention {
     const { number: group, core, journal, logger, snapshotAfterBytes } = this.#options;
     if (core.isRestoring) return [];
     const served = readers.filter(({ index }) => index >= this.#droppedIndex);
-    const ageOf = ({ writtenBytes }: Commit): number => this.#writtenBytes - writtenBytes;
+    const ageOf = ({ writtenBytes }: Commit): number => this.writtenBytes - writtenBytes;
     const limitOf = ({ snapshotBytes }: LogReader): number =>
       limitMultipliers.snapshotAfterBytes * snapshotAfterBytes + limitMultipliers.snapshot * snapshotBytes;
     const canDropThrough = (commit: Commit | undefined): boolean =>

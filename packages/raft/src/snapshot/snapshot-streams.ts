@@ -15,6 +15,7 @@ import {
   writeChunkResponse,
   writeHeader,
 } from './snapshot-file.ts';
+import { bytesPerTurn, StreamPacer } from './stream-pacer.ts';
 
 interface CapturedSnapshot {
   readonly key: SnapshotKey;
@@ -27,6 +28,8 @@ export interface SnapshotStreamsOptions {
   readonly runtime: Runtime;
   readonly logger: Logger;
   readonly chunkBytes: number;
+  /** Returns the total that has been written to the log. */
+  readonly writtenBytes: () => number;
   /** Captures the current state, or returns undefined if this node has none to offer from `indexMin` on. */
   readonly capture: (indexMin: number) => CapturedSnapshot | undefined;
 }
@@ -37,11 +40,6 @@ const openStreamsMax = 4;
 const windowChunks = 8;
 /** How long a stream stays open without a request. It exceeds the longest timeout of a request. */
 const idleMaxMs = 75_000;
-/**
- * A view only copies stored bytes, which is fast. A busy leader has long event loop turns, and must send more
- * in each than it accepts in writes, or the receiver never catches up.
- */
-const bytesPerTurn = 1_048_576;
 const emptyBytes = new Uint8Array(0);
 
 export class SnapshotStreams {
@@ -156,7 +154,8 @@ class Stream {
   }
 
   async *#readView(view: MachineView): AsyncGenerator<Uint8Array, undefined> {
-    const { runtime, logger, chunkBytes } = this.#options;
+    const { runtime, logger, chunkBytes, writtenBytes } = this.#options;
+    const pacer = new StreamPacer(runtime, writtenBytes);
     let chunk = 0;
     try {
       const pieces = withEventLoopYields(view.chunks, runtime, bytesPerTurn);
@@ -167,6 +166,7 @@ class Stream {
         this.isComplete = stored.length < checksumBytes + chunkBytes;
         if (this.isComplete) this.#releaseView();
         yield Buffer.from(stored);
+        await pacer.waitAfter(this.sentBytes);
       }
     } catch (error) {
       if (this.hasView) logger.warn({ err: error, group: this.file.group }, 'failed to read a Raft snapshot');
