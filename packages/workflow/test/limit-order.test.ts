@@ -1,7 +1,7 @@
 // Tests that a limit starts its queued runs in order when a query, an offer or a request fails.
 
-import { ActorError, type Intercepted, protocol } from '@actor/core';
-import { expect, test } from 'vitest';
+import { ActorError, type Intercepted, protocol, silentLogger } from '@actor/core';
+import { expect, test, vi } from 'vitest';
 import { workflow } from '../src/index.ts';
 import { ids, Job, World } from './world.ts';
 
@@ -10,6 +10,8 @@ const stepMs = 1_000;
 /** Starts a node on which `first` has the only slot, and the urgent runs are queued before `ordinary`. */
 async function startQueue(urgent = ['urgent']) {
   const world = new World();
+  const warn = vi.fn();
+  world.logger = { ...silentLogger, warn, child: () => world.logger };
   const order: string[] = [];
   const faults = { rejects: (_: Intercepted): boolean => false, replyDelayMs: (_: Intercepted) => 0 };
   world.interceptors = [
@@ -33,7 +35,7 @@ async function startQueue(urgent = ['urgent']) {
   expect(order.splice(0)).toEqual(['first']);
   const started = (count: number, withinMs?: number) =>
     world.until(() => order.length >= count, withinMs).then(() => order);
-  return { world, code, runs, faults, started };
+  return { world, code, runs, faults, started, warn };
 }
 
 test('a limit that fails to read its queue does not take it for empty', async () => {
@@ -66,6 +68,21 @@ test('a queued run keeps its place if its request for the offered slot times out
   let requests = 0;
   faults.replyDelayMs = ({ name }) => (name === 'take' && (requests += 1) === 1 ? 7_000 : 0);
   expect(await started(9)).toEqual([...urgent, 'ordinary']);
+});
+
+test('a run whose requests for the offered slot keep timing out backs off, is logged, and keeps its place', async () => {
+  const { world, faults, started, warn } = await startQueue();
+  let requests = 0;
+  faults.replyDelayMs = ({ name }) => (name === 'take' && (requests += 1) > 0 ? 5_001 : 0);
+  await world.pass(120_000);
+  expect(requests).toBeLessThan(18);
+  const warning = [
+    expect.objectContaining({ limit: 'one', run: 'urgent' }),
+    expect.stringMatching(/asks again/),
+  ];
+  expect(warn.mock.calls).toEqual([warning, warning]);
+  faults.replyDelayMs = () => 0;
+  expect(await started(2)).toEqual(['urgent', 'ordinary']);
 });
 
 test('runs stay queued while the cluster is paused, and start in order after the resume', async () => {

@@ -3,7 +3,7 @@
 
 import type { ClusterManager } from '@actor/cluster';
 import { type ActorRef, isActorError } from '@actor/core';
-import { pause } from '@actor/core/plugin';
+import { backoffMs, pause, withJitter } from '@actor/core/plugin';
 import type { LimitProtocol } from './limit-actor.ts';
 import type { LimitSettings } from './slot-allocator.ts';
 
@@ -17,6 +17,8 @@ export interface TicketHost {
   /** Returns false if the ticket was not registered. */
   unregister(ticket: SlotTicket): boolean;
   markFull(terms: TicketTerms): void;
+  /** Reports that a limit has left this many of a ticket's requests in a row unanswered. */
+  warnOfTimeouts(ticket: SlotTicket, timeouts: number): void;
   asksOf(limit: string): ActorRef<typeof LimitProtocol>['ask'];
   tellsOf(limit: string): ActorRef<typeof LimitProtocol>['tell'] | undefined;
 }
@@ -30,6 +32,10 @@ interface TicketOptions {
 
 const acquireTimeoutMs = 5_000;
 const retryDelayMs = 1_000;
+/** The delay after a request for an offered slot has timed out. The slot may be idle meanwhile, so it stays short. */
+const timeoutBackoff = { minMs: 100, maxMs: 5_000 };
+/** These take over 30 seconds, which is longer than a failover with the default settings. */
+const timeoutsBeforeWarning = 6;
 /**
  * How long a step may keep an offered slot while it lacks another permit. After this time the node reports the step as
  * waiting, and the limit gives the slot to another step. A shorter wait keeps the slot, so that steps stay in order.
@@ -52,6 +58,8 @@ export class SlotTicket {
   readonly #withdrawal = new AbortController();
   /** The time of the limit's offer, until the step requests to start. */
   #invitedMs: number | undefined;
+  /** True if the limit has asked about the ticket since the last request. */
+  #wasAudited = false;
 
   constructor(cluster: ClusterManager, host: TicketHost, { terms, turn, runId, isInvited }: TicketOptions) {
     this.limit = terms.name;
@@ -66,24 +74,36 @@ export class SlotTicket {
     host.register(this);
   }
 
-  /** Returns true if the step has left an offered slot unused for too long. */
+  /** Answers an audit. Returns true if the step has left an offered slot unused for too long. */
   reportIfLate(): boolean {
+    this.#wasAudited = true;
     if (this.#invitedMs === undefined) return false;
     return (this.isParked ||=
       this.#cluster.system.runtime.monotonicMs() - this.#invitedMs >= reportWaitingAfterMs);
   }
 
-  /** Requests the slot, and resolves with false if the step must queue. Never rejects. */
+  /**
+   * Requests the slot, and resolves with false if the step must queue. Never rejects.
+   *
+   * An invited step repeats a request that has timed out, until it has a reply or is withdrawn. The limit may have granted
+   * the offered slot, which would otherwise go to a later step.
+   */
   async acquire(): Promise<boolean> {
-    for (;;) {
+    const [{ runtime }, { signal }] = [this.#cluster.system, this.#withdrawal];
+    let timeouts = 0;
+    while (!signal.aborted) {
       try {
         return await this.#take(acquireTimeoutMs, undefined);
       } catch (error) {
-        // The limit may have granted the offered slot, which would then go to a later step. It also replies to a parked
-        // step only when a slot is free again.
         if (!this.#isInvited || !isActorError(error, 'ACTOR_ASK_TIMEOUT')) return false;
       }
+      // A working limit replies to a parked step only when a slot is free again, and audits it meanwhile.
+      timeouts = this.isParked && this.#wasAudited ? 0 : timeouts + 1;
+      if (timeouts >= timeoutsBeforeWarning) this.#host.warnOfTimeouts(this, timeouts);
+      if (timeouts > 0)
+        await pause(runtime, withJitter(backoffMs(timeoutBackoff, timeouts), runtime.random()), signal);
     }
+    return false;
   }
 
   /** Waits for the slot without joining the queue in the store. Resolves with false after `waitMs`, and never rejects. */
@@ -114,6 +134,7 @@ export class SlotTicket {
     };
     this.#host.register(this);
     this.#invitedMs = undefined;
+    this.#wasAudited = false;
     const waitMs = await this.#host
       .asksOf(this.limit)
       .take(request, { timeoutMs, signal: this.#withdrawal.signal });
