@@ -111,6 +111,13 @@ describe.each([1, 2])('with %i stores', (stores) => {
   });
 });
 
+test('a call and its undo reach the entity with an empty id', async () => {
+  const world = new WalletWorld();
+  const runs = await world.boot(jobOf(async (run) => [await pay(run, 10, ''), await pay(run, 500, '')]));
+  await expect(world.settle(runs.get('1').run(''))).rejects.toMatchObject({ code: 'WORKFLOW_CANCELLED' });
+  expect(await world.log('')).toEqual([-10, 10]);
+});
+
 test('a call costs the run one write and the entity one', async () => {
   const world = new WalletWorld();
   const runs = await world.boot(

@@ -28,7 +28,7 @@ export function createEntityCalls(protocol: Protocol, ask: Ask, read?: Read): ob
     get(id: string): object {
       if (!isEntityId(id))
         throw optionsError([
-          { path: 'id', message: `must be a string of 1 to 1,024 bytes, not ${shown(id)}` },
+          { path: 'id', message: `must be a well-formed string of at most 1,024 bytes, not ${shown(id)}` },
         ]);
       const to = { type: protocol.name, id };
       const entries = methods.map(({ name: method, reply }) => [
