@@ -125,3 +125,26 @@ test('a node retains up to 64 MiB of outcomes, for a day', async () => {
   await simulation.advance(day + 1);
   expect(outcomes.take('2', history).length).toBe(0);
 });
+
+test('the replies of an attempt are restored only with its failure', () => {
+  const outcomes = new UnstoredOutcomes(new Simulation().runtime('a'));
+  const [step, start] = ['step 1 send', { version: 1 }];
+  const failed = {
+    kind: 'step',
+    name: 'send',
+    attempt: 1,
+    atMs: 0,
+    error: { name: 'Error', message: '' },
+  } as const;
+  const changes: Change[] = [
+    { is: 'attempt-failed', step, wait: { tries: 1, start }, failed },
+    { is: 'attempt-replies', step, wait: { tries: 1, start: { ...start, hasAllReplies: true } } },
+  ];
+  const nextStart: Change = { is: 'wait', step, wait: { tries: 1, start } };
+  const restoredAfter = (tries: number) => {
+    const history = { ...emptyHistory(), waits: { [step]: { tries, start } } };
+    outcomes.retain('1', history, [...changes, nextStart], silentLogger);
+    return outcomes.take('1', history);
+  };
+  expect([restoredAfter(0), restoredAfter(1)]).toEqual([changes, []]);
+});

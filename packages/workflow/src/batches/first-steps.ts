@@ -5,7 +5,7 @@
 // may have started its step: the step must keep its name, and a cancellation undoes it. A run without a
 // record has certainly not started a step.
 
-import type { Change, FirstStep, History } from '../history/history.ts';
+import type { Change, FirstStep, History, HistoryEvent } from '../history/history.ts';
 import { precedesStep } from './first-attempt.ts';
 
 /** Builds the change that records these steps, given by run index. Runs with the same id share an item. */
@@ -30,8 +30,8 @@ export const withoutRun = (steps: readonly FirstStep[], at: number): readonly Fi
 export function withInterruptedStep(
   { batch, firstSteps, untried, untracked }: History,
   at: number,
-  stored: readonly Change[],
-): readonly Change[] {
+  stored: readonly HistoryEvent[],
+): readonly HistoryEvent[] {
   if (untracked !== undefined) return [...stored, { is: 'track' }];
   if (untried?.includes(at) === true || !stored.every(precedesStep)) return stored;
   const step = firstSteps?.find(({ seats }) => seats.includes(at));

@@ -4,7 +4,7 @@
 // Where a release didn't record something that can't be derived, the result says that it is unknown: see
 // `History.untracked`. A round without the strict marker stays non-strict.
 
-import { apply, type Change, type History } from './history.ts';
+import { apply, type History, type HistoryEvent } from './history.ts';
 import { buildIdempotencyKey, markerEntryVersion } from './keys.ts';
 import type { CallRecord, StepState, Summary } from './records.ts';
 import { allEntriesInOrder } from './retry.ts';
@@ -24,7 +24,7 @@ export interface StoredHistory extends Omit<History, 'lives' | 'summary'> {
 }
 
 export type StoredChange =
-  | Change
+  | HistoryEvent
   | { readonly is: 'life' }
   | { readonly is: 'late'; readonly messages: readonly unknown[] };
 
@@ -52,7 +52,7 @@ export function readHistory(stored: Readonly<StoredHistory>): Readonly<History> 
 }
 
 /** Converts the changes with which a batch hands a run over. Release 4187d223 begins them with `life` if the batch is untracked. */
-export function readHandoverChanges(changes: readonly StoredChange[]): readonly Change[] {
+export function readHandoverChanges(changes: readonly StoredChange[]): readonly HistoryEvent[] {
   const known = changes.filter((change) => change.is !== 'life' && change.is !== 'late');
   return changes.some(({ is }) => is === 'life') ? [...known, { is: 'track' }] : known;
 }

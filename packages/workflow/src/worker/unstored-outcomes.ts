@@ -3,12 +3,14 @@
 // further steps may have finished while that write was failing.
 
 import type { Logger, Runtime } from '@actor/core';
-import type { Change, History } from '../history/history.ts';
-import { parseStepId, stepIdOf } from '../history/step-id.ts';
+import type { StepKind } from '../contract/status.ts';
+import { type Change, type History, isAttemptFailure } from '../history/history.ts';
+import { stepIdOf } from '../history/step-id.ts';
 
 const retainedMaxMs = 86_400_000;
 const retainedMaxBytes = 64 * 2 ** 20;
 const runOverheadBytes = 500;
+const kindsWithBody: readonly StepKind[] = ['step', 'child', 'undo'];
 
 interface Retained {
   /** Tells the round or batch from later ones with the same id. */
@@ -35,7 +37,9 @@ export class UnstoredOutcomes {
     // A step that a cancellation has aborted must run again if that cancellation is lost.
     const cancelledAt = unstored.findIndex(({ is }) => is === 'cancel');
     const changes = unstored.filter(
-      (change, at) => preventsStepRerun(change) && (cancelledAt < 0 || at < cancelledAt || isSuccess(change)),
+      (change, at) =>
+        (preventsStepRerun(change) || change.is === 'attempt-replies') &&
+        (cancelledAt < 0 || at < cancelledAt || isSuccess(change)),
     );
     if (changes.length === 0) return;
     this.#remove(id);
@@ -61,7 +65,12 @@ export class UnstoredOutcomes {
     }
     const retained = this.#remove(id);
     if (retained === undefined || retained.token !== tokenOf(history)) return [];
-    return retained.changes.filter((change) => isAwaited(history, change));
+    const awaited = retained.changes.filter((change) => isAwaited(history, change));
+    // Replies go with the failure of their attempt.
+    const failedSteps = new Set(awaited.filter(isAttemptFailure).map(({ step }) => step));
+    return retained.changes.filter((change) =>
+      change.is === 'attempt-replies' ? failedSteps.has(change.step) : awaited.includes(change),
+    );
   }
 
   forget(id: string): void {
@@ -77,25 +86,25 @@ export class UnstoredOutcomes {
 }
 
 /** Returns true if losing the change would make a step run again. Repeating a read is harmless. */
-export const preventsStepRerun = (change: Change): boolean =>
-  (change.is === 'seat' && (change.seated === 'left' || change.seated?.some(preventsStepRerun) === true)) ||
-  (change.is === 'wait' && (change.wait.fault !== undefined || change.wait.tries > 0)) ||
-  (change.is === 'entry' && change.entry.kind !== 'call' && change.entry.tookMs !== undefined);
+export function preventsStepRerun(change: Change): boolean {
+  if (change.is === 'entry') return kindsWithBody.includes(change.entry.kind);
+  if (change.is === 'seat')
+    return change.seated === 'left' || change.seated?.some(preventsStepRerun) === true;
+  return isAttemptFailure(change);
+}
 
 const isSuccess = (change: Change): boolean => change.is === 'entry' && change.entry.is === 'done';
 
 /** Returns true if the history has the start of the attempt that the change ends, and no outcome for it. */
 function isAwaited({ waits }: History, change: Change): boolean {
-  const isOpen = (step: string, attempt: number | undefined): boolean => {
+  const openAttemptOf = (step: string): number | undefined => {
     const { start, fault, tries = 0 } = waits[step] ?? {};
-    return start !== undefined && fault === undefined && (attempt === undefined || attempt === tries + 1);
+    return start !== undefined && fault === undefined ? tries + 1 : undefined;
   };
-  if (change.is === 'entry') return isOpen(stepIdOf(change.entry), change.entry.tries ?? 1);
-  // A batch checks its runs itself.
-  if (change.is !== 'wait') return true;
-  const { step, wait } = change;
-  // The outcome of a call comes from its reply, which stays in the queue until it is stored.
-  if (parseStepId(step).kind === 'call' || wait.calls !== undefined) return false;
-  // A record with a process is the start of the next attempt.
-  return wait.start?.process === undefined && isOpen(step, wait.fault === undefined ? wait.tries : undefined);
+  if (change.is === 'entry') return openAttemptOf(stepIdOf(change.entry)) === (change.entry.tries ?? 1);
+  if (change.is === 'attempt-failed') return openAttemptOf(change.step) === change.failed.attempt;
+  if (change.is === 'step-stuck') return openAttemptOf(change.step) !== undefined;
+  // A batch checks its runs itself. The calls of an undo get their outcomes from replies, which stay in the queue until
+  // they are stored.
+  return change.is === 'seat';
 }
