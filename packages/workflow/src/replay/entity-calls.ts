@@ -2,9 +2,9 @@
 
 import { ActorError, type Protocol } from '@actor/core';
 import { shortHash } from '@actor/core/internal';
-import { conform, optionsError, shown } from '@actor/core/plugin';
+import { conform } from '@actor/core/plugin';
 import type { Call } from '../history/calls.ts';
-import { isEntityId } from '../history/step-options.ts';
+import { isEntityId, invalidArgument } from '../history/step-options.ts';
 import { truncate } from '../history/values.ts';
 
 /** Applies the reply schema of an ask, as the caller of a plain ask does. @throws ACTOR_PAYLOAD_INVALID */
@@ -22,14 +22,11 @@ const shownIdMaxChars = 64;
 
 export function createEntityCalls(protocol: Protocol, ask: Ask, read?: Read): object {
   if (!((protocol as Partial<Protocol> | undefined)?.methods instanceof Map))
-    throw optionsError([{ path: 'protocol', message: `must be a protocol, not ${shown(protocol)}` }]);
+    throw invalidArgument('protocol', 'a protocol', protocol);
   const methods = [...protocol.methods.values()].filter(({ kind }) => kind === 'ask');
   return {
     get(id: string): object {
-      if (!isEntityId(id))
-        throw optionsError([
-          { path: 'id', message: `must be a well-formed string of at most 1,024 bytes, not ${shown(id)}` },
-        ]);
+      if (!isEntityId(id)) throw invalidArgument('id', 'a well-formed string of at most 1,024 bytes', id);
       const to = { type: protocol.name, id };
       const entries = methods.map(({ name: method, reply }) => [
         method,

@@ -1,5 +1,20 @@
 // Numbers the uses of each name. A replay repeats the order of the uses only while the workflow function reacts to its
 // history. After an `await` outside `run`, two branches may continue in either order, and would swap their numbers.
+// A library that knows the order of its steps can still repeat their name, with an `OrderCheck`.
+
+/**
+ * Returns true if every replay requests this step at the same position among the steps with its name.
+ * @param readResults - Returns the results of the earlier steps with that name, except the first `from`. It returns
+ * undefined if one of them was requested before its predecessor had ended. The result of a failed step is undefined.
+ * @experimental
+ */
+export type OrderCheck = (readResults: (from: number) => readonly unknown[] | undefined) => boolean;
+
+/**
+ * The key of a step's option that has an {@link OrderCheck}.
+ * @experimental
+ */
+export const isInOrder: unique symbol = Symbol.for('@actor/workflow isInOrder');
 
 export class NameUses {
   /** `stretch` is that of the name's first use. */
