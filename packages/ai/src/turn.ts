@@ -3,7 +3,15 @@
 import { Buffer } from 'node:buffer';
 import type { AskSpec, Logger, Protocol, ViewSpec } from '@actor/core';
 import { messageOf } from '@actor/core/plugin';
-import { FinalError, type InputOf, isInOrder, type ResultOf, type Run } from '@actor/workflow';
+import {
+  FinalError,
+  type InputOf,
+  isInOrder,
+  type ResultOf,
+  type Run,
+  guardEffects,
+  type RunStepContext,
+} from '@actor/workflow';
 import {
   type LanguageModel,
   type TextStreamPart,
@@ -11,8 +19,7 @@ import {
   toUIMessageStream,
   type UIMessageChunk,
 } from 'ai';
-import { guardSteps } from './answer-steps.ts';
-import type { AnswerWriter } from './answer-writer.ts';
+import { type AnswerWriter, answerMaxBytes, sizeOf } from './answer-writer.ts';
 import { type AttachmentOptions, withAttachments } from './attachments.ts';
 import { DeferredOutputs } from './deferred-outputs.ts';
 import { type ModelStepOptions, observedModel } from './durable-model.ts';
@@ -139,6 +146,49 @@ export async function runTurn(
   flush();
   await Promise.all(flushes);
   return failure;
+}
+
+/**
+ * Makes the application's own effects wait until the chunks before them are written, and returns the functions that
+ * request the steps of this package.
+ */
+function guardSteps(run: Pick<Run, 'step'>, writer: AnswerWriter): Record<'step' | 'toolStep', Run['step']> {
+  // A tool that hasn't passed through `turn.tools`, such as a sub-agent, has its effects through `turn.run`, and a stopped
+  // answer must not lack its call.
+  const ownBodies = new WeakSet<object>();
+  guardEffects(run, {
+    isNeeded: () => writer.hasUnwrittenCall,
+    wrap(body) {
+      const confirmStored = writer.mark();
+      return async (context) => {
+        confirmStored();
+        if (ownBodies.has(body)) return body(context);
+        await writer.flushCalls(context);
+        return writer.asAttempt(context, () => body(context));
+      };
+    },
+  });
+  // A user is waiting, so a step fails in the cases that would make another run stuck.
+  const ownStep: Run['step'] = (name, work, options) => {
+    async function attempt(context: RunStepContext) {
+      const result = await work(context);
+      const bytes = sizeOf(result);
+      if (bytes <= answerMaxBytes) return result;
+      throw new FinalError(
+        `"${name}" has run, but its result is larger than ${answerMaxBytes} bytes: it has ${bytes}.`,
+      );
+    }
+    ownBodies.add(attempt);
+    const confirmStored = writer.mark();
+    return run
+      .step(name, attempt as typeof work, { ...options, retry: { exhausted: 'throw', ...options?.retry } })
+      .finally(confirmStored);
+  };
+  const step: Run['step'] = (name, work, options) =>
+    ownStep(name, ((context) => writer.flush(context).then(() => work(context))) as typeof work, options);
+  const toolStep: Run['step'] = (name, work, options) =>
+    ownStep(name, ((context) => writer.runTool(context, () => work(context))) as typeof work, options);
+  return { step, toolStep };
 }
 
 async function readMessages(

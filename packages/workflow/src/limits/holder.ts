@@ -2,7 +2,7 @@
 // hold.
 
 import { ask, type AskSpec, protocol, type Protocol } from '@actor/core';
-import type { WorkflowStore } from './pause-durability.ts';
+import type { WorkflowStore } from './pauses.ts';
 
 export interface SlotOfRun {
   readonly turn: string;

@@ -1,6 +1,10 @@
 // The stored list of paused limits, which is a single entity for the whole cluster. Only the limits modify
 // the list, and each limit reads it on activation, so a pause survives a move of the limit and a restart of
 // all nodes. The entity's state is a stored format.
+//
+// Any node that runs workflows may host the list, and saves it in the store of the first workflow that it registered. On
+// every node, that store must be at least as durable as the stores of all workflows. Otherwise a restart that the queued
+// runs survive could lose the pause, and those runs would start.
 
 import type { ClusterManager, EntityOptions } from '@actor/cluster';
 import {
@@ -72,3 +76,37 @@ export function registerPausesEntity(cluster: ClusterManager, storage: PauseStor
 
 export const getPausesEntityRef = (cluster: ClusterManager): ActorRef<typeof PausedLimitsProtocol> =>
   cluster.entities(PausedLimitsProtocol).get('all');
+
+type Durability = ReturnType<ClusterManager['durabilityOf']>;
+
+export interface WorkflowStore {
+  readonly workflow: string;
+  readonly durability: Durability;
+}
+
+interface NodeStores {
+  readonly node: string;
+  /** The stores in the order in which the node registered its workflows. */
+  readonly stores: readonly WorkflowStore[];
+}
+
+const durabilityRanks: Record<Durability, number> = { memory: 0, node: 1, cluster: 2 };
+
+/**
+ * Checks that every node would store the pause of a limit durably enough.
+ * @throws {@link ActorError} ACTOR_CONFIG_INVALID if a node would put pauses in a store that is less durable
+ * than the store of some workflow.
+ */
+export function requireDurablePause(limit: string, nodes: readonly NodeStores[]): void {
+  const all = nodes.flatMap(({ stores }) => stores);
+  for (const { node, stores } of nodes) {
+    const [first] = stores;
+    const outlasting =
+      first && all.find(({ durability }) => durabilityRanks[durability] > durabilityRanks[first.durability]);
+    if (first === undefined || outlasting === undefined) continue;
+    throw new ActorError(
+      'ACTOR_CONFIG_INVALID',
+      `The limit "${limit}" can't be paused: the node "${node}" keeps pauses in the store of its first workflow, "${first.workflow}", which may lose them while the runs of "${outlasting.workflow}" survive. At each node, call workflows() first for a workflow with the most durable store.`,
+    );
+  }
+}

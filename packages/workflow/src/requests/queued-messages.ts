@@ -9,7 +9,7 @@ import { WorkflowError } from '../contract/workflow-error.ts';
 import { hasRoomForReply, withoutValue } from '../history/calls.ts';
 import { mayEndWithoutCode } from '../replay/recorded-undo.ts';
 import { hasEnded } from '../history/history.ts';
-import { toEndListener } from '../runs/end-notice.ts';
+import { toEndListener } from '../runs/end-notification.ts';
 import { applyWaitingCancel, type QueuedStartState } from './queued-starts.ts';
 import { handleSendRequest, hasRoomFor, replyLater, type ReplyLater, serializePayload } from './requests.ts';
 import type { Runner } from '../runs/runner.ts';

@@ -7,7 +7,7 @@ import { batchPositionOf, isBatchId } from '../handle/batch-ids.ts';
 import type { CancelRequest } from '../handle/messages.ts';
 import type { RunStatus } from '../contract/status.ts';
 import type { RunContext } from '../runs/journal.ts';
-import { recheckDelayMs, type RecheckState, retryStashedLater } from './recheck.ts';
+import { recheckDelayMs, type RecheckState, retryStashedLater } from './polls.ts';
 import { getCancelReason, handleCancelRequest, type ReplyLater } from './requests.ts';
 import type { Runner } from '../runs/runner.ts';
 import { recentTombstone, statusOfTombstone } from './tombstones.ts';

@@ -2,7 +2,7 @@
 // then free for a new call, while retries of earlier calls are still recognized. By default, an expired run's id
 // that the caller has chosen is remembered instead, and is not free.
 
-import { hasEnded, type History } from '../history/history.ts';
+import { hasEnded, type History, childOutcomeMessageName } from '../history/history.ts';
 import {
   withoutResult,
   retryGraceMs,
@@ -13,13 +13,15 @@ import {
 } from '../history/starts.ts';
 import type { RunError, RunStatus } from '../contract/status.ts';
 import { WorkflowError } from '../contract/workflow-error.ts';
-import { expireEarlyMessages } from './early-messages.ts';
 import {
   buildExpiredHistory,
   deletedSummary,
   replaceCurrentRunWithTombstone,
 } from '../runs/expired-history.ts';
 import type { Runner } from '../runs/runner.ts';
+import { earlyMessageRetentionMs, hasEarlyMessages } from '../replay/waits.ts';
+import { stopChildrenMaxMs } from '../runs/children.ts';
+import { sendTimeoutMs } from '../worker/workflow-node.ts';
 
 /**
  * The timeout for the asks with which a run, batch or schedule checks whether it may be deleted. After a
@@ -104,6 +106,53 @@ export function expireIfDue(runner: Runner): void {
   if (expired === undefined) return;
   resetHistory(runner, expired);
   runner.flush().catch(() => {});
+}
+
+/**
+ * Logs the expired messages of an id whose run was never started, and returns the history fields to retain
+ * without them. Returns undefined if no message has expired. The messages were acknowledged, so the entity is woken for this.
+ */
+function expireEarlyMessages(runner: Runner): Partial<History> | undefined {
+  const { history } = runner.journal;
+  if (!hasEarlyMessages(history)) return undefined;
+  // These getters read the clock and create a logger, which most runs never need.
+  const { host, nowMs, log } = runner;
+  const { summary, sinceMs, starts = {}, inbox, receipts } = history;
+  const expired = inbox.filter(({ atMs }) => atMs + earlyMessageRetentionMs(host.keepMs) <= nowMs);
+  if (expired.length === 0) return undefined;
+  const names = expired.map(({ name }) => name).filter((name) => name !== childOutcomeMessageName);
+  if (names.length > 0)
+    log.warn(
+      { count: names.length, names: [...new Set(names)] },
+      'unread messages expired because their run was never started',
+    );
+  return {
+    summary,
+    sinceMs,
+    starts,
+    inbox: inbox.filter((one) => !expired.includes(one)),
+    receipts: receipts.filter(
+      ({ name, key }) => !expired.some((one) => one.name === name && one.key === key),
+    ),
+  };
+}
+
+/**
+ * Prepares the removal of a run. A run that has tried for ten minutes to cancel its children stops trying.
+ * @throws WORKFLOW_ACTIVE if the removal would keep a cancellation from reaching the run's children.
+ */
+export function prepareRemoval(runner: Runner): void {
+  const { summary, sinceMs, isUntold, detachedChildren } = runner.journal.history;
+  if (isUntold !== true) return;
+  if (summary.state === 'done' && detachedChildren !== undefined) {
+    const why = `${describeRun(runner)} is done, but its parent needs it to reach its unfinished children. Wait until they have ended, or cancel them.`;
+    throw new WorkflowError('WORKFLOW_ACTIVE', why);
+  }
+  const forMs = runner.nowMs - sinceMs;
+  if (summary.abandonsChildren !== true || forMs < sendTimeoutMs) return;
+  if (forMs >= stopChildrenMaxMs) return runner.giveUpCancellingChildren();
+  const why = `${describeRun(runner)} is cancelled, but has not reached all its children yet. Check that a node hosts them, or try again ten minutes after the cancellation.`;
+  throw new WorkflowError('WORKFLOW_ACTIVE', why);
 }
 
 /** Deletes all application data of an id whose run has ended, and frees the id. */

@@ -1,12 +1,25 @@
 // Reports that a run has ended to its parent, or that it is stuck to the application's `onStuck` callback.
+//
+// An entity that has started a run with `onEnd` is stored as its parent, under a name that no workflow can have. The write
+// that ends the run also queues that message and removes the entity's address, so the message is sent exactly once.
 
-import { childOutcomeMessageName } from '../history/history.ts';
+import type { RunEnded } from '@actor/core';
+import { stageQueuedMessage, type TakenMessage } from '@actor/core/internal';
+import {
+  childOutcomeMessageName,
+  hasEnded,
+  messageOriginOf,
+  type ParentRunAddress,
+} from '../history/history.ts';
 import type { ChildOutcome } from '../replay/child-steps.ts';
 import type { RunStatus } from '../contract/status.ts';
 import { Attempt } from '../steps/attempt.ts';
-import { abandonChildren, type ParentRun } from './children.ts';
 import { sendTimeoutMs } from '../worker/workflow-node.ts';
 import { logFailure } from '../worker/observed-run.ts';
+import type { ValueCodec } from '../history/values.ts';
+import { abandonChildren, type ParentRun } from './children.ts';
+import type { Journal, RunContext } from './journal.ts';
+import { buildRunStatus } from './run-status.ts';
 
 interface EndedRun extends ParentRun {
   status(): RunStatus;
@@ -83,7 +96,7 @@ async function reportToParent(run: EndedRun, signal: AbortSignal): Promise<unkno
   const { state, result, cancelled, error } = run.status();
   const { parent, detachedChildren } = run.journal.stored;
   if (parent === undefined) return undefined;
-  // The `onEnd` message could not be queued yet: see end-notice.ts.
+  // The `onEnd` message could not be queued yet: see `stageEndNotice`.
   if (parent.onEnd !== undefined) return true;
   const payload: ChildOutcome = state === 'done' ? { result } : { cancelled, error };
   const { ask } = node.getRunRef(parent.workflow, parent.id);
@@ -95,4 +108,44 @@ async function reportToParent(run: EndedRun, signal: AbortSignal): Promise<unkno
       detachedChildren && { withDescendants: { workflow: workflow.protocol.name, id: run.id } }),
   };
   return node.send((options) => ask['workflow-send'](request, options), signal);
+}
+
+/** Returns the parent to store for a start from an outbox, or undefined if the start has no `onEnd`. */
+export function toEndListener(
+  { sender, startOptions }: TakenMessage,
+  key: string,
+): ParentRunAddress | undefined {
+  const name = startOptions?.onEnd;
+  if (name === undefined || sender === undefined) return undefined;
+  const workflow = 'onEnd, which needs a newer @actor/workflow';
+  return { workflow, id: sender.id, key, onEnd: { type: sender.kind, name } };
+}
+
+/**
+ * Stages the message for the write that starts next, if it is due. Returns true if it did. After a failure, the run's
+ * reminder causes another write.
+ */
+export function stageEndNotice(ctx: RunContext, journal: Journal, values: ValueCodec): boolean {
+  const { parent, summary } = journal.history;
+  if (parent?.onEnd === undefined || !hasEnded(summary)) return false;
+  const id = ctx.entityId ?? '';
+  const { type, name } = parent.onEnd;
+  try {
+    const {
+      state,
+      result,
+      cancelled = '',
+      error,
+    } = buildRunStatus(journal.history, { values, nowMs: ctx.now() }, undefined);
+    const payload: RunEnded =
+      state === 'done'
+        ? { id, state, result }
+        : { id, state: 'cancelled', cancelled, ...(error && { error }) };
+    stageQueuedMessage(ctx, { type, id: parent.id }, { name, payload, ...messageOriginOf(journal.history) });
+  } catch (error) {
+    ctx.log.warn({ err: error }, 'failed to queue the onEnd message of a run; it will be retried later');
+    return false;
+  }
+  journal.applyChange({ is: 'end-notice' });
+  return true;
 }
