@@ -3,7 +3,7 @@
 
 import type { ClusterManager, StoredEntity } from '@actor/cluster';
 import { ActorError, ask, isActorError, protocol } from '@actor/core';
-import { messageOf, pause } from '@actor/core/plugin';
+import { messageOf, pause, backoffMs } from '@actor/core/plugin';
 import { measure } from './measurement.ts';
 import { decodeLedger, isUpToDate, Ledgers } from './member-ledger.ts';
 import { forEachFound } from './pages.ts';
@@ -211,7 +211,7 @@ export class Recount {
   async #retry<T>(attempt: () => Promise<T | undefined>): Promise<T> {
     const [{ system, workGate }, { signal }] = [this.#scope.cluster, this.#scope.call];
     const startMs = system.runtime.monotonicMs();
-    for (let count = 0, why = 'a report has not reached its group'; ; count++) {
+    for (let failures = 1, why = 'a report has not reached its group'; ; failures += 1) {
       while (!workGate.isOpen && !signal.aborted) await pause(system.runtime, retryMaxMs, signal);
       signal.throwIfAborted();
       const result = await attempt().catch((error: unknown) => {
@@ -222,7 +222,7 @@ export class Recount {
       this.#stall =
         result === undefined && system.runtime.monotonicMs() > startMs + stallMs ? why : undefined;
       if (result !== undefined) return result;
-      await pause(system.runtime, Math.min(retryMaxMs, 10 * 2 ** count), signal);
+      await pause(system.runtime, backoffMs({ minMs: 10, maxMs: retryMaxMs }, failures), signal);
     }
   }
 }

@@ -2,7 +2,7 @@
 // the step again.
 
 import { ActorError } from '@actor/core';
-import { pause } from '@actor/core/plugin';
+import { pause, backoffMs } from '@actor/core/plugin';
 import type { Runner } from '../runs/runner.ts';
 
 /**
@@ -11,6 +11,7 @@ import type { Runner } from '../runs/runner.ts';
  * limit waits for the reply.
  */
 const replayMaxMs = 5_000;
+const pollBackoff = { minMs: 5, maxMs: 250 };
 
 /**
  * Offers a slot to the run. Returns the id of this node if the run accepts, or undefined if it has left the queue.
@@ -32,9 +33,9 @@ export async function offerSlotToRun(
     runner.status().state === 'running' &&
     runner.status().step === undefined &&
     Object.values(history.waits).some((wait) => wait.turn === turn);
-  for (let waitedMs = 0; wasQueued && waitedMs < replayMaxMs;) {
+  for (let polls = 1, waitedMs = 0; wasQueued && waitedMs < replayMaxMs; polls += 1) {
     if (slots.findSlotHolderNodeId(limit, turn) !== undefined || !isReplaying()) break;
-    const pauseMs = Math.min(250, 5 + waitedMs / 2);
+    const pauseMs = backoffMs(pollBackoff, polls);
     await pause(runtime, pauseMs);
     await runner.flush();
     waitedMs += pauseMs;
