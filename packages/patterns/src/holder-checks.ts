@@ -15,6 +15,7 @@ import {
   tell,
   type TellSpec,
   type Timer,
+  type Runtime,
 } from '@actor/core';
 import { messageOf } from '@actor/core/plugin';
 import { type WaitOptions, type WorkflowMessages, type Workflows, workflows } from '@actor/workflow';
@@ -32,6 +33,7 @@ export interface Holder {
 }
 
 type Verdict = { readonly hasEnded?: boolean; readonly unreachable?: string };
+type Failure = { readonly atMs: number; readonly warning: string | undefined };
 type Checked = Verdict & Pick<Holder, 'runId' | 'id'>;
 
 export type HolderMessages = {
@@ -75,14 +77,15 @@ export class HolderChecks {
   readonly cluster: ClusterManager;
   readonly #type: string;
   readonly #runs: ReadonlyMap<string, Workflows>;
-  /** The holders whose last check has failed, oldest first. */
-  readonly #failures = new Map<string, { readonly atMs: number; readonly warning: string | undefined }>();
+  /** The holders whose last check has failed, each with its warning if it has one. */
+  readonly #failures: RecentFailures;
   /** The timer of each loaded entity that has one, by its `ctx.stopping`. */
   readonly #timers = new WeakMap<AbortSignal, Timer>();
 
   constructor(cluster: ClusterManager, type: string, protocols: readonly Protocol<WorkflowMessages>[]) {
     this.cluster = cluster;
     this.#type = type;
+    this.#failures = new RecentFailures(cluster.system.runtime);
     this.#runs = new Map(protocols.map((one) => [one.name, workflows(cluster, one)]));
   }
 
@@ -91,8 +94,10 @@ export class HolderChecks {
   }
 
   warnings(): readonly string[] {
-    this.#dropOldFailures();
-    return [...this.#failures.values()].flatMap(({ warning }) => warning ?? []).slice(0, warningsMax);
+    return this.#failures
+      .list()
+      .flatMap(({ warning }) => warning ?? [])
+      .slice(0, warningsMax);
   }
 
   /** Resolves with whether the holder has ended, and rejects if its run doesn't answer. */
@@ -132,13 +137,11 @@ export class HolderChecks {
         unreachable: `it doesn't answer (${isActorError(error) ? error.code : messageOf(error).slice(0, 200)})`,
       }));
       if (stopping.aborted) return;
-      this.#dropOldFailures();
       // One failure is normal while a run starts or moves.
       const hasFailedBefore = this.forget(entityId, runId) || holder.unreachable !== undefined;
       if (verdict.unreachable !== undefined) {
         const warning = hasFailedBefore ? this.#describe(entityId, holder, verdict.unreachable) : undefined;
-        const atMs = this.cluster.system.runtime.monotonicMs();
-        this.#failures.set(JSON.stringify([entityId, runId]), { atMs, warning });
+        this.#failures.add(JSON.stringify([entityId, runId]), warning);
         if (!hasFailedBefore) return;
       }
       if (verdict.hasEnded === true || verdict.unreachable !== holder.unreachable)
@@ -155,11 +158,37 @@ export class HolderChecks {
     const command = `entities call ${this.#type} ${quoteForShell(entityId)} forceRelease ${quoteForShell(JSON.stringify(runId))}`;
     return `The run "${runId}" of "${workflow}" holds ${this.#type}/${entityId}, but ${why}. If it won't continue, run the CLI command: ${command}`;
   }
+}
 
-  #dropOldFailures(): void {
-    const oldestMs = this.cluster.system.runtime.monotonicMs() - failureKeepMs;
+/** The failures that this node's entities have recently confirmed, by key. */
+export class RecentFailures {
+  readonly #runtime: Runtime;
+  /** The oldest comes first. */
+  readonly #failures = new Map<string, Failure>();
+
+  constructor(runtime: Runtime) {
+    this.#runtime = runtime;
+  }
+
+  add(key: string, warning?: string): void {
+    this.delete(key);
+    this.#failures.set(key, { atMs: this.#runtime.monotonicMs(), warning });
+  }
+
+  /** Returns true if the key had a failure. */
+  delete(key: string): boolean {
+    this.#dropOld();
+    return this.#failures.delete(key);
+  }
+
+  list(): readonly Failure[] {
+    this.#dropOld();
+    return [...this.#failures.values()];
+  }
+
+  #dropOld(): void {
     for (const [key, { atMs }] of this.#failures) {
-      if (atMs >= oldestMs) return;
+      if (atMs >= this.#runtime.monotonicMs() - failureKeepMs) return;
       this.#failures.delete(key);
     }
   }

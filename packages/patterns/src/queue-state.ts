@@ -3,8 +3,7 @@
 import { collection, type DurableContext, message, type Protocol } from '@actor/core';
 import { backpressureError, messageOf } from '@actor/core/plugin';
 import type { UrgentCallers, WorkflowMessages } from '@actor/workflow';
-import type { FailedInputs } from './failed-inputs.ts';
-import { type Holder, type HolderChecks, reminderTimeAfter } from './holder-checks.ts';
+import { type Holder, type HolderChecks, reminderTimeAfter, type RecentFailures } from './holder-checks.ts';
 import { deletionsPerWriteMax, idleQueueKeepMs, itemKeyOf } from './hosting.ts';
 import { isOlder, outboxStampOf, type Stamp } from './input-order.ts';
 import type { Owner } from './owner.ts';
@@ -56,7 +55,8 @@ export interface State {
 export type Args = QueueSettings & {
   readonly checks: HolderChecks;
   readonly urgentCallers: UrgentCallers;
-  readonly failedInputs: FailedInputs;
+  /** The keys whose next input can't start. Their queues confirm that at each retry. */
+  readonly failedInputs: RecentFailures;
   randomId(): string;
 };
 type Context = DurableContext<QueueMessages, State, Args>;
@@ -247,7 +247,8 @@ export async function advance(ctx: Context, firings = 0): Promise<void> {
 
 export function setTimers(ctx: Context, firings = 0): void {
   const { state } = ctx;
-  ctx.args.failedInputs.record(ctx.entityId, state.current?.startError !== undefined);
+  if (state.current?.startError === undefined) ctx.args.failedInputs.delete(ctx.entityId);
+  else ctx.args.failedInputs.add(ctx.entityId);
   ctx.deleteAfter(isIdle(state) ? idleQueueKeepMs : null);
   if (isIdle(state)) ctx.forget('retry');
   else ctx.remind('retry', reminderTimeAfter(firings), message('wake', firings + 1));

@@ -15,6 +15,7 @@ export function findActorOnNode<P extends Protocol>(
   return member && cluster.ref(protocol, `${scheme}://${formatAddress(member.address)}/${protocol.name}`);
 }
 
-/** Returns true if an ask failed because the target node runs no workflows. */
-export const isMissingActorError = (error: unknown): boolean =>
-  isActorError(error, 'ACTOR_NO_ROUTE') || isActorError(error, 'ACTOR_TERMINATED');
+/** Rethrows the error of an ask, unless the target node runs no workflows. */
+export function ignoreMissingActor(error: unknown): undefined {
+  if (!isActorError(error, 'ACTOR_NO_ROUTE') && !isActorError(error, 'ACTOR_TERMINATED')) throw error;
+}

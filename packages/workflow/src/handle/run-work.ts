@@ -3,12 +3,12 @@
 
 import type { ClusterManager, EntityTypeHooks, PendingWork, WorkScan } from '@actor/cluster';
 import type { Protocol } from '@actor/core';
+import { hasEnded } from '../history/history.ts';
 import { WorkflowDirectory } from './directory.ts';
 import { withoutTombstones } from './finder.ts';
 import { RemoteRunHandle } from './run-handle.ts';
 
 const runsPerPageMax = 100;
-const endedStates: readonly string[] = ['done', 'cancelled'];
 
 export function createRunScans(cluster: ClusterManager, protocol: Protocol): EntityTypeHooks['work'] {
   const type = protocol.name;
@@ -24,7 +24,7 @@ export function createRunScans(cluster: ClusterManager, protocol: Protocol): Ent
       const query = { where, after, limit: runsPerPageMax };
       const { items, next } = await withoutTombstones(runs).find(query, { timeoutMs });
       const erase = async ({ id, state }: (typeof items)[number]): Promise<void> => {
-        if (onlyParents && endedStates.includes(state)) return;
+        if (onlyParents && hasEnded({ state })) return;
         if (onlyParents && (await runs.get(id).ask['workflow-is-child'](undefined, { timeoutMs }))) return;
         await new RemoteRunHandle(id, runs.get(id), protocol, cluster.system.runtime).delete({
           cancel: true,

@@ -4,7 +4,7 @@
 import type { ClusterManager } from '@actor/cluster';
 import { ActorError, type AskOptions } from '@actor/core';
 import { WorkflowDirectory } from '../handle/directory.ts';
-import { findActorOnNode, isMissingActorError } from '../handle/peer-actor.ts';
+import { findActorOnNode, ignoreMissingActor } from '../handle/peer-actor.ts';
 import type { HeldSlot } from '../history/records.ts';
 import { poolPrefix } from '../history/step-options.ts';
 import { OtherHolders, type PoolReport, SlotHolder, type SlotOfRun } from './holder.ts';
@@ -41,9 +41,7 @@ export async function surveyPool(
     cluster.members().map(async ({ nodeId }) => {
       const report = await findActorOnNode(cluster, nodeId, SlotHolder)
         ?.ask.pool(limit, options)
-        .catch((error: unknown) => {
-          if (!isMissingActorError(error)) throw error;
-        });
+        .catch(ignoreMissingActor);
       return report ? [{ nodeId, report }] : [];
     }),
   ).then((all) => all.flat());

@@ -11,7 +11,8 @@ const slotsPerRunMax = 200;
 
 type Waits = Readonly<Record<string, Wait>>;
 
-const isInBackoff = (waits: Waits, id: string, nowMs: number): boolean => (waits[id]?.dueMs ?? nowMs) > nowMs;
+export const isInBackoff = (waits: Waits, id: string, nowMs: number): boolean =>
+  (waits[id]?.dueMs ?? nowMs) > nowMs;
 
 /** Returns true if a step that is not active waits for a limit or for a retry. */
 const isBlocked = (waits: Waits, id: string, nowMs: number): boolean =>
