@@ -14,6 +14,7 @@ import {
   semaphoreRows,
 } from './semaphore.ts';
 import type { HoldingRun } from './slot-wait.ts';
+import { ticketStepSuffix } from './holder-checks.ts';
 
 /** The options of {@link fairQueue}. */
 export interface FairQueueOptions extends SemaphoreOptions {
@@ -53,7 +54,7 @@ export function fairQueue(name: string, options: FairQueueOptions): Semaphore {
   const stored = createSemaphore(name, { ...checked, perTenant }, () => 'all', oldProblem);
   return {
     async hold<T>(...[run, step, tenant, body, given]: HoldArguments<T>): Promise<Awaited<T>> {
-      if (!pool.isAvailable(run, `${step}: ticket`)) return stored.hold(run, step, tenant, body, given);
+      if (!pool.isAvailable(run, step + ticketStepSuffix)) return stored.hold(run, step, tenant, body, given);
       const untilMs = deadlineOfHold(run, tenant, given);
       if (untilMs === Infinity) return pool.hold(run, step, tenant, body);
       const hasSlot = pool.timeout(run, step, untilMs);

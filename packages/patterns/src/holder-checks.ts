@@ -24,13 +24,16 @@ import { checkingSchema } from './stored-value.ts';
 export interface Holder {
   readonly workflow: string;
   readonly runId: string;
-  /** The ticket of a slot, which a step of the run has returned. A run that starts over loses it. */
+  /** The ticket of a slot, which is the result of the run's ticket step. A run that starts over loses it. */
   readonly id?: string | undefined;
   /** True if the run's start may still be in an outbox. Otherwise a run that doesn't exist was deleted. */
   readonly mayBeStarting?: boolean;
   /** Why the run can't be checked. */
   unreachable?: string | undefined;
 }
+
+/** Ends the name of the step with which a hold stores its ticket in the run's history. */
+export const ticketStepSuffix = ': ticket';
 
 type Verdict = { readonly hasEnded?: boolean; readonly unreachable?: string };
 type Failure = { readonly atMs: number; readonly warning: string | undefined };
@@ -109,7 +112,9 @@ export class HolderChecks {
       return { unreachable: 'it was deleted, or has not started yet' };
     if (state === 'new' || state === 'done' || state === 'cancelled') return { hasEnded: true };
     if (id === undefined) return {};
-    return { hasEnded: !(await run.history(call)).entries.some(({ value }) => value === JSON.stringify(id)) };
+    const { entries } = await run.history(call);
+    const tickets = entries.filter(({ kind, name }) => kind === 'step' && name.endsWith(ticketStepSuffix));
+    return { hasEnded: !tickets.some(({ value }) => value === JSON.stringify(id)) };
   }
 
   /** Checks the holders and starts the timer, unless it is running. */

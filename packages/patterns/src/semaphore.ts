@@ -25,7 +25,7 @@ import {
   type WorkflowMessages,
   workflows,
 } from '@actor/workflow';
-import { HolderChecks } from './holder-checks.ts';
+import { HolderChecks, ticketStepSuffix } from './holder-checks.ts';
 import { type HostOptions, workflowRule } from './hosting.ts';
 import { type HoldingRun, type SlotRequest, waitForSlot, waitWorkflow } from './slot-wait.ts';
 import {
@@ -191,7 +191,7 @@ async function holdSlot<T>(run: HoldingRun, request: SlotRequest, body: () => T)
     );
     return context.key;
   };
-  const id = await run.step(`${step}: ticket`, createTicket, { retry: { max: 0 } });
+  const id = await run.step(step + ticketStepSuffix, createTicket, { retry: { max: 0 } });
   const acquired = acquire(
     { id, tenant: key, runId: run.id },
     {

@@ -76,6 +76,25 @@ test.each(['fail', 'again', 'be cancelled without an undo'] as const)(
   },
 );
 
+test('a run that has started over loses its lock, even if one of its steps returns the ticket', async () => {
+  let ticket: unknown;
+  const job = workflow(Job, async (run, { key, end }) => {
+    if (end === 'again')
+      await Lock.hold(run, 'slot', key, () => run.sleep('work', 1_000).then(() => run.again({ key })));
+    await run.step('read', () => ticket);
+    await run.sleep('rest', 3_600_000);
+  });
+  const host = defineApp((cluster) => ({ slots: Lock.host(cluster), runs: workflows(cluster, job) }));
+  await testCluster({ host, standalone: true }, async ({ app, sleep }) => {
+    await app.runs.get('a').start({ key: 'db', end: 'again' });
+    await sleep(500);
+    const { entries } = await app.runs.get('a').history();
+    ticket = JSON.parse(entries.find(({ name }) => name === 'slot: ticket')!.value!);
+    await sleep(150_000);
+    expect(await app.slots.status('db').get()).toEqual({ holders: [], waiting: 0 });
+  });
+});
+
 test('a run whose workflow the lock does not list is stuck, and continues after a fix', async () => {
   const [{ options }, fixed] = [setUp(mutex('lock', { workflows: [] })), setUp(Lock)];
   await testCluster({ ...options, expectedErrors: [/must include/] }, async (sim) => {
