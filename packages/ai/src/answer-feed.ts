@@ -16,7 +16,7 @@ import { type AttemptEvent, AttemptParts } from './attempt-parts.ts';
 import { pushMerged } from './durable-model.ts';
 import type { LateResult } from './transcript.ts';
 
-/** An item of the feed, stored as JSON. One that df220638 has stored has only `offset`, `chunks` and `draft`. */
+/** An item of the feed, stored as JSON. The oldest form has only `offset`, `chunks` and `draft`. */
 export interface AnswerItem {
   /** The number of final chunks that the same execution has produced before these. */
   offset: number;

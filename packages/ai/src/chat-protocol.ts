@@ -28,7 +28,7 @@ export type AllMessages = ChatMessages &
     ended: TellSpec<RunEnded<ResultOf<TurnMessages>>>;
     notStarted: TellSpec<Undelivered<unknown>>;
     checkRun: TellSpec<{ answer: number; wasMissing: boolean }>;
-    /** Handles the reminders with which df220638 has scheduled the deletion of feeds. */
+    /** Handles the stored reminders that delete a feed. No code sets one. */
     deleteFeed: TellSpec<string>;
   };
 

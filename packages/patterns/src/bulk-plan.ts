@@ -42,7 +42,7 @@ export interface Plan {
   readonly runId?: string;
   readonly startedBy?: string | undefined;
   readonly label?: string | undefined;
-  /** Set by 4187d223 for a run that recounts a total. */
+  /** Only a stored plan has it, if its run recounts a total. */
   readonly isRecount?: boolean;
 }
 

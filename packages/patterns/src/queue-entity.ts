@@ -42,7 +42,7 @@ export function queueEntity(
     state: (_: Args): State => ({ waiting: 0, last: 0, cursor: 0 }),
     views: { status: ({ state }) => statusOf(state) },
     async onStart(ctx) {
-      // A queue that df220638 has stored has no reminder while a run is open.
+      // A stored queue may lack its reminder while a run is open.
       if (isRunning(ctx.state) && !(await ctx.reminders()).some((one) => one.name === 'retry'))
         setTimers(ctx);
       ctx.args.checks.watch(ctx, holdersOf(ctx));

@@ -223,7 +223,7 @@ function statusOf(holders: readonly Ticket[], waiting = 0): SemaphoreStatus {
 async function hasTicket(ctx: Context, id: string): Promise<boolean> {
   if (ctx.state.holders.some((holder) => holder.id === id)) return true;
   if ((await ctx.collection(ItemKeys).get(id)) !== undefined) return true;
-  // A ticket that df220638 has queued has no stored key.
+  // A waiting ticket may have been stored without its key.
   for (let after: string | undefined; ;) {
     const { items, hasMore } = await ctx.collection(Waiting).range({ after, limit: 1_000 });
     if (items.some(({ value }) => value.id === id)) return true;

@@ -24,7 +24,7 @@ type Sums = Record<'current' | 'cumulative', Record<string, number | bigint>>;
 interface GroupState extends Sums {
   /** The reports that are not applied yet, and the sums when the first of them arrived. */
   buffer?: { reports: Report[]; sums: Sums } | undefined;
-  /** Set by 4187d223 if the sums are from before the group's deletion. */
+  /** Only a stored state has it, if the sums are from before the group's deletion. */
   isDeleted?: true | undefined;
 }
 
@@ -61,7 +61,7 @@ export function groupEntity(
     views: { totals: preparedView(totals, awaitCount), isSweeping: () => false },
     async onStart(ctx) {
       ctx.local.deletedMs = (await readDeletedMs(ctx.entityId, ctx.signal)) ?? -Infinity;
-      // df220638 ignores the buffer, and has counted later readings instead.
+      // The sums differ if code that ignores the buffer has counted later readings instead.
       const { buffer, isDeleted } = ctx.state;
       if (buffer && !isDeepStrictEqual(ctx.copy(buffer.sums), sumsOf(ctx))) ctx.state.buffer = undefined;
       if (isDeleted) ctx.deleteAfter(null);
@@ -110,7 +110,7 @@ export function groupEntity(
       },
       finishRecount() {},
       async sweep(ctx, { after }) {
-        // Only 4187d223 needs the copy of a settled share, which has no member.
+        // Only the previous release needs the copy of a settled share, which has no member.
         const { items, hasMore } = await ctx.collection(Shares).range({ after, limit: deletionsPerWriteMax });
         for (const { key, value } of items)
           if (value.member === undefined) store(ctx, Shares, key, undefined);

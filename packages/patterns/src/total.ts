@@ -102,17 +102,17 @@ export interface Total<S = never, N extends string = never> extends Protocol<Gro
 export type Values = Readonly<Record<string, number>>;
 
 /**
- * 4187d223 adds the `amounts` of a share, less those that it has seen under the same `id`. A share with a new id is
- * therefore a difference for both releases.
+ * The previous release adds the `amounts` of a share, less those that it has seen under the same `id`. A share with a
+ * new id is therefore a difference for both releases.
  */
 export interface Share {
   readonly id: string;
   readonly group: string;
   readonly move: number;
   readonly amounts: Values;
-  /** The member's cumulative values. A ledger's share has them only if 4187d223 has written and reported it. */
+  /** The member's cumulative values. A ledger's share has them only if it is a running total that was reported. */
   readonly readings?: Values;
-  /** Set if the member had no ledger, so that df220638 may have counted its readings. */
+  /** Set if the member had no ledger, so that a report of its `Readings` may have been counted. */
   readonly isInferred?: boolean;
 }
 
@@ -121,7 +121,7 @@ export interface Report {
   readonly share: Share;
   /** The member's current values, unless it has left the group. */
   readonly current?: Values | undefined;
-  /** Absent if the share is one of 4187d223, whose amounts are a running total. */
+  /** Absent if the share's amounts are a running total: see total-conversion.ts. */
   readonly isDifference?: true;
   /** Set if no later report has this share. */
   readonly isSettled?: true;
@@ -132,7 +132,7 @@ export interface Report {
   readonly sinceMs?: number | undefined;
 }
 
-/** The report of df220638. `cumulative` has the member's readings, and `baseline` those with which it has joined. */
+/** The oldest stored report. `cumulative` has the member's readings, and `baseline` those with which it has joined. */
 type Readings = Record<'current' | 'cumulative', Values> & {
   member: string;
   baseline?: Values;
@@ -141,7 +141,7 @@ type Readings = Record<'current' | 'cumulative', Values> & {
 /** The key of a member's item in its group, and the id of its last share. */
 type Listed = { readonly key: string; readonly shareId: string | undefined };
 
-/** The last two belong to a recount of 4187d223, and have no effect. */
+/** The last two belong to a recount of the previous release, and have no effect. */
 export type AllGroupMessages = GroupMessages<string> & {
   reportShare: TellSpec<Report>;
   applyBuffer: TellSpec<void>;

@@ -23,8 +23,8 @@ export function guardEffects(run: object, guard: EffectGuard): void {
 }
 
 /**
- * Returns true if 4187d223 or an earlier release has begun the run's round. A library's function must then decide as it
- * did in that release, because the history may already record the decision.
+ * Returns true if the run's round is stored without the mark `isChecked`. A library's function must then decide as it
+ * did when that round began, because the history may already record the decision.
  * @experimental
  */
 export const isEarlierRound = (run: object): boolean => !requireRun(run).isChecked;
