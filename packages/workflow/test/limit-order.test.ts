@@ -85,6 +85,33 @@ test('a run whose requests for the offered slot keep timing out backs off, is lo
   expect(await started(2)).toEqual(['urgent', 'ordinary']);
 });
 
+test('a step that has lost its offered slot waits for a long step without a warning', async () => {
+  const world = new World();
+  const warn = vi.fn();
+  world.logger = { ...silentLogger, warn, child: () => world.logger };
+  let requests = 0;
+  world.interceptors = [{ handle: ({ name }, next) => ((requests += Number(name === 'take')), next()) }];
+  const limit = { name: 'one', atOnce: 1 };
+  const code = workflow(Job, (run, ms) =>
+    run.step('work', () => world.sleep(Number(ms)), run.id === 'report' ? {} : { limit }),
+  );
+  const runs = await world.node('a', code, { stepsMax: 1 });
+  const others = world.host('a', workflow(protocol('other', Job.messages), code.body as never));
+  // `parked` is offered the slot while `report` has the node's permit, so the slot goes to `long`.
+  for (const [handle, id, ms] of [
+    [others, 'first', 2_000],
+    [runs, 'parked', 1],
+    [others, 'long', 120_000],
+    [runs, 'report', 5_000],
+  ] as const)
+    await world.settle(handle.get(id).start(String(ms))).then(() => world.pass(400));
+  await world.pass(10_000);
+  requests = 0;
+  await world.settle(runs.get('parked').result({ timeoutMs: 200_000 }));
+  expect(requests).toBeGreaterThan(20);
+  expect(warn).not.toHaveBeenCalled();
+});
+
 test('runs stay queued while the cluster is paused, and start in order after the resume', async () => {
   const urgent = ids(3, 'urgent-');
   const { world, code, started } = await startQueue(urgent);
