@@ -2,14 +2,11 @@
 // back before a replay. A page is stored before the history refers to it, and is deleted only after the
 // history no longer refers to it. The data that a round's input refers to is read at the same time.
 
-import { pause } from '@actor/core/plugin';
 import type { WorkflowRunRound } from '../history/history.ts';
 import { buildNextPage, type Page, restoreValues } from '../history/paged.ts';
 import type { Serialized } from '../history/values.ts';
 import { WorkflowError } from '../contract/workflow-error.ts';
 import type { LoadedRun } from './journal.ts';
-
-const retryDelayMs = 5_000;
 
 export class Pages {
   readonly #run: LoadedRun;
@@ -132,14 +129,8 @@ export class Pages {
   async #retryUntilClosed(what: string, body: (signal: AbortSignal) => Promise<void>): Promise<void> {
     if (this.#isClosed) return;
     const { signal } = (this.#abortController ??= new AbortController());
-    while (!signal.aborted) {
-      try {
-        await body(signal);
-        return this.#onChange();
-      } catch (error) {
-        if (!signal.aborted) this.#run.log.warn({ err: error }, `failed to ${what}; the run keeps retrying`);
-        await pause(this.#run.host.node.runtime, retryDelayMs, signal);
-      }
-    }
+    const warn = (err: unknown): void =>
+      this.#run.log.warn({ err }, `failed to ${what}; the run keeps retrying`);
+    await this.#run.host.node.repeat(signal, () => body(signal).then(this.#onChange), warn);
   }
 }
