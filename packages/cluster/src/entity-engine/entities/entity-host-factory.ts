@@ -157,6 +157,7 @@ export class EntityHostFactory {
       mayActivate: (number) => shards.acquireIfStaying(number) !== undefined && !departure.retains(type),
       onOutcomeStored: (number) => hosts.get(type)?.releaseShardIfEmpty(number),
       copy: (value) => typeStore.payloadFormat.copy(value),
+      untilAccepted: typeStore.record.untilAccepted,
       mayHaveList: (shard, index) => typeStore.mayHaveReminderList(shard, index),
       open: (shard, onLost, index) => typeStore.openReminders(shard, onLost, index),
       store,

@@ -9,11 +9,10 @@
 // them when it starts. An empty replicated store must stay empty, so that its node can still join another cluster.
 // There, the node records them before it first stores or loads a state.
 //
-// This is a stored format. The key is `TYPE:outline`, and the value is the JSON text of `RecordContent`. Release
-// 4187d223 doesn't read it.
+// This is a stored format. The key is `TYPE:outline`, and the value is the JSON text of `RecordContent`.
 
 import { ActorError, isActorError } from '@actor/core';
-import { messageOf, pause, upgradeHint } from '@actor/core/plugin';
+import { backoffMs, messageOf, retry, upgradeHint, withJitter } from '@actor/core/plugin';
 import type { Ownership } from '../../clustering/ownership/ownership.ts';
 import { outsideAsyncContext } from '../../primitives/async-context.ts';
 import type { EngineContext } from '../context/engine-context.ts';
@@ -66,12 +65,13 @@ const keyOf = (type: string): string => `${type}:outline`;
 const sampleId = '0';
 /** A write fails if another node writes the same record at the same time. */
 const writeAttemptsMax = 10;
-const writeRetryMinMs = 100;
-const writeRetryMaxMs = 5_000;
+/** The backoff must grow beyond a whole attempt on a slow store, or the nodes would keep failing each other's writes. */
+const writeBackoff = { minMs: 250, maxMs: 5_000 };
 const afresh = 'In development, you can instead start afresh: stop the application, and delete its data.';
 
 export class TypeRecord {
   readonly #options: TypeRecordOptions;
+  readonly #acceptanceWaiters: (() => void)[] = [];
   #outline: readonly [Outline | undefined] | undefined;
   #check: Promise<void> | undefined;
   #write: Promise<void> | undefined;
@@ -102,7 +102,13 @@ export class TypeRecord {
     if (this.#isAccepted) return;
     await Promise.all(this.#all.map((record) => record.#checkOnce()));
     this.#isAccepted = true;
+    for (const resolve of this.#acceptanceWaiters.splice(0)) resolve();
   }
+
+  /** Resolves once the node has passed the checks, which the start of the store repeats. */
+  readonly untilAccepted = async (): Promise<void> => {
+    if (!this.#isAccepted) await new Promise<void>((resolve) => this.#acceptanceWaiters.push(resolve));
+  };
 
   /** Runs `body` once the node has passed the checks. A refusal is retryable, so that messages wait for another node. */
   ifAccepted<T>(body: () => Promise<T>): Promise<T> {
@@ -180,26 +186,20 @@ export class TypeRecord {
   #writeOnce(): Promise<void> {
     const { runtime, logger, type } = this.#options;
     return (this.#write ??= outsideAsyncContext(runtime, async () => {
-      for (let attempt = 1; !this.#isStored; attempt += 1) {
-        const startMs = runtime.monotonicMs();
-        try {
-          await this.#tryWrite();
-          this.#isStored = true;
-        } catch (error) {
-          if (isActorError(error, 'ACTOR_STORAGE_FULL')) {
-            // The node must start, so that it can delete data. Its next start tries again.
-            logger.warn({ err: error, entities: type }, 'failed to record the outline of a state');
-            this.#isStored = true;
-          } else if (isActorError(error, 'ACTOR_LEASE_LOST') && attempt < writeAttemptsMax) {
-            // The backoff must leave time for a whole attempt of another node, or each would keep failing the other's.
-            const backoffMs = Math.max(writeRetryMinMs, 2 * attempt * (runtime.monotonicMs() - startMs));
-            await pause(runtime, runtime.random() * Math.min(writeRetryMaxMs, backoffMs));
-          } else {
-            if (error === this.#refusal) this.#withdraw();
-            throw error;
-          }
-        }
+      if (this.#isStored) return;
+      try {
+        await retry(() => this.#tryWrite(), {
+          runtime,
+          shouldRetry: (error, failures) => isActorError(error, 'ACTOR_LEASE_LOST') && failures < writeAttemptsMax,
+          delayMs: (failures) => withJitter(backoffMs(writeBackoff, failures), runtime.random(), 1),
+        });
+      } catch (error) {
+        if (error === this.#refusal) this.#withdraw();
+        if (!isActorError(error, 'ACTOR_STORAGE_FULL')) throw error;
+        // The node must start, so that it can delete data. Its next start tries again.
+        logger.warn({ err: error, entities: type }, 'failed to record the outline of a state');
       }
+      this.#isStored = true;
     }).finally(() => (this.#write = undefined)));
   }
 
@@ -275,9 +275,17 @@ export class TypeRecord {
   }
 
   #refuse(path: string, why: string): never {
-    const details = { path, kind: this.#options.type };
+    const { type, logger } = this.#options;
     const message = `${why}. ${afresh} For more, ${upgradeHint('stateChanges')}.`;
-    throw (this.#refusal = new ActorError('ACTOR_CONFIG_INVALID', message, { details, outcome: 'none' }));
+    const details = { path, kind: type };
+    const error = new ActorError('ACTOR_CONFIG_INVALID', message, { details, outcome: 'none' });
+    // The checks are repeated for as long as they fail.
+    if (this.#refusal === undefined)
+      logger.warn(
+        { err: error, entities: type },
+        "the code doesn't match the stored data, so this node serves no entities of the store",
+      );
+    throw (this.#refusal = error);
   }
 }
 
