@@ -42,10 +42,7 @@ function createWriter() {
 test('a write waits through an outage for the reminders that it must read first', async () => {
   const { writer, failing, settle } = createWriter();
   const [read, save] = [failing(down), vi.fn(async () => {})];
-  const withReminders: ReminderWriteWrapper = (write) =>
-    read()
-      .then(() => write(undefined))
-      .then(() => withReminders);
+  const withReminders: ReminderWriteWrapper = (write) => read().then(() => write(undefined));
   await settle(writer.write(save, { withReminders }));
   expect(save).toHaveBeenCalledOnce();
 });
@@ -55,7 +52,7 @@ test('every repeat has the same fence and reminders', async () => {
   const save = failing(cut);
   let revision = 0;
   const withReminders: ReminderWriteWrapper = (write) =>
-    write({ revision: (revision += 1), wake: undefined }).then(() => withReminders);
+    write({ revision: (revision += 1), wake: undefined });
   await settle(writer.write(save, { withReminders }));
   expect(save.mock.calls.length).toBeGreaterThan(6);
   for (const [, fence, times] of save.mock.calls)

@@ -19,10 +19,9 @@ export type WriteWithReminders = (times: StateTimes | undefined) => Promise<void
 
 /**
  * A function that adds reminder changes to a write of an entity's state. It computes the new reminders, and
- * calls `write` with them. Its result is another such function, which restores the previous reminders if the
- * write has to be undone.
+ * calls `write` with them.
  */
-export type ReminderWriteWrapper = (write: WriteWithReminders) => Promise<ReminderWriteWrapper>;
+export type ReminderWriteWrapper = (write: WriteWithReminders) => Promise<void>;
 
 /** Adds reminder changes to the writes of one entity. */
 export interface ReminderContributor {

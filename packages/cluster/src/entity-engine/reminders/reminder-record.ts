@@ -14,7 +14,6 @@ import { remindersAfter } from './occurrence.ts';
 import {
   type RemindersByName,
   type ReminderChange,
-  type StoredReminder,
   reminderLimitError,
   spaceFractionPerReminderMax,
 } from './reminder.ts';
@@ -188,23 +187,18 @@ export class ReminderRecord implements EntityLocation {
    * schedule states.
    */
   replace(reminders: RemindersByName): Promise<void> {
-    const changes = [...reminders].flatMap(([name, set]) => createReplacementChanges(this.id, name, set));
+    const { id } = this;
+    // Without the removal, a recurring reminder would keep its old schedule state.
+    const changes = [...reminders].flatMap(([name, set]) => [{ id, name }, { id, name, set }]);
     return this.#enqueue(() => this.#writeSeparately(changes));
   }
 
-  /** Stores changes together with a write of the state. Resolves with the changes that undo them. */
-  writeWithState(
-    changes: readonly ReminderChange[],
-    write: WriteWithReminders,
-  ): Promise<readonly ReminderChange[]> {
+  /** Stores changes together with a write of the state. */
+  writeWithState(changes: readonly ReminderChange[], write: WriteWithReminders): Promise<void> {
     this.#nextBatch = undefined;
     return this.#enqueue(async () => {
       if (!this.#isInSync) await this.#reload();
-      const { id, storedSnapshot } = this;
       await this.#write(changes, write);
-      return changes.flatMap(({ name }) =>
-        name === undefined ? [] : createReplacementChanges(id, name, storedSnapshot.reminders.get(name)),
-      );
     });
   }
 
@@ -332,19 +326,6 @@ function countedBytesOf(reminders: RemindersByName): number {
   for (const { bytes } of reminders.values()) total += bytes;
   return total;
 }
-
-/**
- * Returns the changes that overwrite a reminder: a removal, and then a set. Without the removal, a recurring
- * reminder would keep its old schedule state.
- */
-const createReplacementChanges = (
-  id: string,
-  name: string,
-  set: StoredReminder | undefined,
-): readonly ReminderChange[] => [
-  { id, name },
-  { id, name, set },
-];
 
 export function decodeReminders(
   { revision, wake }: StateTimes,
