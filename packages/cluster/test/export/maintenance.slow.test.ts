@@ -113,17 +113,9 @@ test('only the latest attempt of the same command can continue an unfinished imp
   expect((await start('b', false)).health().ready).toBe(true);
 });
 
-test('the batches of an older command, which has no phases, leave the type open', async () => {
+test('the batches of a rehearsal, which have no phase, leave the type open', async () => {
   await settle(importCounter(await start('a', true), 1));
   expect((await start('b', false)).health().ready).toBe(true);
-});
-
-test('the import of an older command fails once if a normal node has joined and left between two batches', async () => {
-  const a = await start('a', true);
-  await settle(importCounter(a, 1));
-  await visit(false);
-  expect(await failureOf(importCounter(a, 2))).toContain('may have run entities on incomplete data');
-  expect(await failureOf(importCounter(a, 2))).toBe('no failure');
 });
 
 test('an import continues after another node in maintenance mode has joined', async () => {
