@@ -1,6 +1,6 @@
 import { actor, ask, protocol } from '@actor/core';
 import { expect, test, vi } from 'vitest';
-import { PayloadPool, pooledMaxBytes } from '../../src/clustering/remoting/payload-pool.ts';
+import { PayloadPool, pooledMaxBytes } from '../../src/clustering/remoting/outbound-payloads.ts';
 import { World } from './remoting-world.ts';
 
 const Sink = protocol('sink', { last: ask<Uint8Array, number | undefined>() });

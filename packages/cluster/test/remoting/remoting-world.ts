@@ -16,7 +16,7 @@ import { type FaultNetwork, faultNetwork, type FaultNetworkOptions, Simulation }
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { limitsForTransport, type RemotingLimits } from '../../src/codec/limits.ts';
 import { msgpack } from '../../src/codec/msgpack.ts';
-import type { PeerEnd } from '../../src/clustering/remoting/peer.ts';
+import type { PeerEnd } from '../../src/clustering/remoting/peer-session.ts';
 import { Handshakes } from '../../src/clustering/remoting/handshakes.ts';
 import { Remoting } from '../../src/clustering/remoting/remoting.ts';
 

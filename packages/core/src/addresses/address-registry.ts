@@ -3,10 +3,12 @@
 
 import type { Discard } from '../contract/dead-letter.ts';
 import { noSuchActorError, type DetachedReason, notConnectedError } from '../contract/caller-errors.ts';
-import type { Recipient } from '../contract/recipient.ts';
+import type { Recipient, Watcher } from '../contract/recipient.ts';
 import { pathOf } from './address.ts';
 import { RemoteAddress } from './remote-address.ts';
-import { Nobody } from './unresolved-recipient.ts';
+import type { Envelope } from '../contract/envelope.ts';
+import type { SendResult } from '../contract/ref.ts';
+import type { ActorError } from '../errors.ts';
 
 /**
  * Resolves the addresses that it is responsible for, and returns undefined for all others. `uid` selects one
@@ -100,5 +102,42 @@ export class AddressRegistry {
   #setResolvers(resolvers: readonly Resolver[]): void {
     this.#resolvers = resolvers;
     this.resolverVersion += 1;
+  }
+}
+
+/**
+ * The recipient for an address that currently can't be resolved. It turns every message into a dead letter with the
+ * reason `no-route`, and a ref resolves the address again for its next message.
+ * @experimental
+ */
+class Nobody implements Recipient {
+  readonly address: string;
+  readonly uid: number | undefined;
+  readonly isStale = true;
+  readonly #discard: Discard;
+  readonly #createError: () => ActorError;
+
+  /** @param why - creates the error with which a request is rejected */
+  constructor(address: string, uid: number | undefined, discard: Discard, why: () => ActorError) {
+    this.address = address;
+    this.uid = uid;
+    this.#discard = discard;
+    this.#createError = why;
+  }
+
+  send(envelope: Envelope): SendResult {
+    this.#discard(envelope, this.address, 'no-route');
+    envelope.reply?.reject(this.#createError());
+    return 'no-route';
+  }
+
+  watch(watcher: Watcher): void {
+    watcher.terminated(this);
+  }
+
+  unwatch(): void {}
+
+  locate(): undefined {
+    return undefined;
   }
 }

@@ -9,7 +9,6 @@ import type { PeerIdentity } from '@actor/core/plugin';
 import type { Batch } from './batch.ts';
 import { BatchDispatcher, type BatchDispatcherOptions } from './batch-dispatcher.ts';
 import { repliesMaxBytes, type FlowLimits, withFlowLimits } from '../../codec/limits.ts';
-import type { SessionEnd } from './peer.ts';
 import type { RecipientSession, RemoteRecipient } from './remote-recipient.ts';
 import { SessionDriver, type SessionDriverOptions } from './session-driver.ts';
 import { SessionLine, type SessionLineOptions } from './session-line.ts';
@@ -39,6 +38,15 @@ export interface PeerSessionOptions
   /** Called when nothing is queued or unacknowledged any more. */
   readonly onIdle: () => void;
 }
+
+/** The reason why a peer's incarnation has ended. */
+export type PeerEnd = 'left' | 'dead' | 'replaced' | 'stopped';
+
+/**
+ * The reason why a session ended. After `stalled`, `unreadable` or `restarted`, a new session follows between
+ * the same incarnations.
+ */
+export type SessionEnd = PeerEnd | 'stalled' | 'unreadable' | 'restarted';
 
 export class PeerSession implements RecipientSession {
   readonly peer: PeerIdentity;
