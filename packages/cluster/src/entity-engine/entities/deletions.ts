@@ -1,13 +1,12 @@
 // Deletes the stored data of the entities of one type. Each shard stores the deduplication keys of its
 // recently deleted entities, so that a retried message is acknowledged instead of recreating the entity.
 
-import { ActorError, isActorError } from '@actor/core';
+import { ActorError, isActorError, type Runtime, type Timer } from '@actor/core';
 import { type Envelope, isDeletion, isOfPlainAsk, yieldIfDue } from '@actor/core/internal';
 import { messageOf, storageError } from '@actor/core/plugin';
 import { Delivery } from '../reminders/delivery.ts';
 import { type EntityLocation, type Shard, ShardKey } from '../shards/shard.ts';
-import type { DeletedKeys } from '../deduplication/deleted-keys.ts';
-import { SweepTimer } from '../deduplication/sweep-timer.ts';
+import { type DeletedKeys, keyRetentionMs } from '../deduplication/deleted-keys.ts';
 import type { EntityState } from '../persistence/entity-state.ts';
 import type { TypeContext } from '../context/type-context.ts';
 import type { EntityTypeStore } from './entity-type-store.ts';
@@ -28,6 +27,7 @@ interface DeletedKeyList {
  * which is allowed because reliable messages are unordered.
  */
 const waitingMessagesMax = 10_000;
+const clockCheckMs = 10_000;
 
 const deletedKeysShardKey = new ShardKey<DeletedKeyList>();
 /**
@@ -318,4 +318,41 @@ function deduplicationError(cause: unknown): ActorError {
   const text = messageOf(cause);
   const why = `can't check whether the message was already handled by an entity that has since been deleted (${text})`;
   return new ActorError('ACTOR_SHARD_MOVING', why, { cause });
+}
+
+
+/**
+ * Times the next sweep of the deduplication keys of deleted entities. The keys expire by the wall clock, so a sweep
+ * is also due once that clock has jumped past its time.
+ */
+class SweepTimer {
+  readonly #runtime: Runtime;
+  readonly #sweep: () => void;
+  #timer: Timer | undefined;
+  #isStopped = false;
+
+  constructor(runtime: Runtime, sweep: () => void) {
+    this.#runtime = runtime;
+    this.#sweep = sweep;
+  }
+
+  /** Schedules a sweep for when the keys that exist now have expired, unless one is already scheduled. */
+  schedule(): void {
+    if (this.#timer === undefined && !this.#isStopped)
+      this.#wait(this.#runtime.wallMs() + keyRetentionMs, keyRetentionMs / clockCheckMs);
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+  }
+
+  /** @param checksLeft - Limits the wait if the wall clock is set back. */
+  #wait(dueMs: number, checksLeft: number): void {
+    this.#timer = this.#runtime.after(clockCheckMs, () => {
+      if (checksLeft > 1 && this.#runtime.wallMs() < dueMs) return this.#wait(dueMs, checksLeft - 1);
+      this.#timer = undefined;
+      this.#sweep();
+    });
+  }
 }

@@ -20,18 +20,12 @@ import type { EntityTypeConfig } from '../context/entity-options.ts';
 import { findEarlierStamp } from '../queries/earlier-stamp.ts';
 import { EntityState } from '../persistence/entity-state.ts';
 import type { StateFormat } from '../persistence/state-format.ts';
-import {
-  describeChanges,
-  draftMigration,
-  findChanges,
-  type Outline,
-  type OutlineChange,
-} from '../persistence/state-outline.ts';
+import { describeChanges, draftMigration, findChanges, type Outline, type OutlineChange } from '../persistence/state-outline.ts';
 import { outlineOfState } from '../persistence/state-sample.ts';
 import type { StoreAdapter } from '../persistence/store-adapter.ts';
-import { findOmittedTypes, hasStates } from './omitted-types.ts';
 import { stateVersionOf } from './state-version.ts';
 import type { StoreProof } from './store-proof.ts';
+import { isNonEntityKey } from '../persistence/entity-key.ts';
 
 /** What the records of one node share. */
 export interface TypeRecordContext {
@@ -300,4 +294,45 @@ function createOutline({ actor, args, hooks, singletonId }: EntityTypeConfig): O
   const { state = () => undefined } = actor.definition;
   if (hooks?.library !== undefined || !('isDurable' in actor)) return undefined;
   return outlineOfState(state, () => args(singletonId ?? sampleId));
+}
+
+interface OmissionQuery {
+  /** The type of which the store has no record. */
+  readonly type: string;
+  readonly store: StoreAdapter;
+  readonly ownership: Ownership;
+  readonly named: readonly string[];
+  readonly hasRecord: (type: string) => Promise<boolean>;
+}
+
+/** Resolves with true unless the store is known to have no state of the type. */
+async function hasStates({ index }: StoreAdapter, type: string): Promise<boolean> {
+  if (index === undefined || (await index.keys(type, { limit: 1 })).length > 0) return true;
+  return ((await index.countUnnamed?.()) ?? 0) > 0;
+}
+
+/**
+ * Finds the entity types that have states in a store, and that a node which adds a type there doesn't name. Resolves
+ * with undefined if the node omits nothing, or if the type has run before. The names are incomplete for a store that
+ * has only their hashes.
+ */
+async function findOmittedTypes(query: OmissionQuery): Promise<readonly string[] | undefined> {
+  const { type, store, ownership, named, hasRecord } = query;
+  const { index } = store;
+  if (index === undefined) return undefined;
+  const others = await index.otherKinds?.(named);
+  if (others?.kinds.length === 0 && others.statesOfUnnamedKinds === 0) return undefined;
+  if (await hasStates(store, type)) return undefined;
+  // In a replicated store, release 4187d223 leaves no sign of a type without states. So the type counts as new only if
+  // no other node serves it, and this release has run the omitted one.
+  const isReplicated = store.group !== undefined;
+  if (isReplicated) await ownership.storeBindings?.catchUp();
+  if (isReplicated && ownership.storeBindings?.servingHosts(type).length) return undefined;
+  const omitted: string[] = [];
+  for (const name of new Set([...(others?.kinds ?? []), ...(ownership.entityTypes?.() ?? [])])) {
+    if (named.includes(name) || isNonEntityKey(name) || (isReplicated && !(await hasRecord(name)))) continue;
+    if ((await index.keys(name, { limit: 1 })).length > 0) omitted.push(name);
+  }
+  const hasUnnamed = !isReplicated && (others?.statesOfUnnamedKinds ?? 0) > 0;
+  return omitted.length > 0 || hasUnnamed ? omitted.toSorted() : undefined;
 }

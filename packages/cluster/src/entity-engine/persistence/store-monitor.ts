@@ -5,7 +5,6 @@ import { isStoreFull } from '@actor/core/internal';
 import { type Logger, type CapacityUsage, isActorError, type Runtime, storeFailureOf } from '@actor/core';
 import { eventHeadBytes, kindOfKey, type StateTimes, type StoredState } from '@actor/core/plugin';
 import { remindersMaxFraction } from './contributors.ts';
-import { KeyFailures } from './key-failures.ts';
 import type { CallObserver } from '../../primitives/store-calls.ts';
 
 /**
@@ -20,6 +19,7 @@ const trackedKeysMax = 100;
  */
 const sizeRetentionMs = 3_600_000;
 const failureRetentionMs = 60_000;
+const failedKeysMax = 10_000;
 
 export class StoreMonitor {
   readonly keyFailures: KeyFailures;
@@ -172,3 +172,40 @@ class LargeValueTracker {
 const isShardList = (key: string): boolean => kindOfKey(key) === undefined;
 
 const entityTypeOf = (key: string): string => kindOfKey(key) ?? key.replace(/:(\d+(:\w+)?|shards)$/, '');
+
+
+/** Remembers when the store has last failed each key, so that the expiry of a workflow run can wait for its callers. */
+class KeyFailures {
+  readonly #runtime: Runtime;
+  /** The oldest entry comes first. */
+  readonly #failures = new Map<string, { readonly atMs: number; readonly hasEnded: boolean }>();
+  /** The time of the newest evicted entry, which stands in for all keys without one. */
+  #evictedMs = -Infinity;
+
+  constructor(runtime: Runtime) {
+    this.#runtime = runtime;
+  }
+
+  /** Returns the wall-clock time of the key's last failed load or write, or of the first success after that. */
+  lastMs(key: string): number {
+    return this.#failures.get(key)?.atMs ?? this.#evictedMs;
+  }
+
+  recordFailure(key: string): void {
+    this.#record(key, false);
+  }
+
+  recordSuccess(key: string): void {
+    if (this.#failures.get(key)?.hasEnded === false) this.#record(key, true);
+  }
+
+  #record(key: string, hasEnded: boolean): void {
+    this.#failures.delete(key);
+    this.#failures.set(key, { atMs: this.#runtime.wallMs(), hasEnded });
+    for (const [oldest, { atMs }] of this.#failures) {
+      if (this.#failures.size <= failedKeysMax) return;
+      this.#failures.delete(oldest);
+      this.#evictedMs = atMs;
+    }
+  }
+}
