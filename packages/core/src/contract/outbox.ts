@@ -1,16 +1,6 @@
 // Defines the types of `ctx.outbox`, through which an entity sends messages as part of its own write.
 
-import type { Hint } from './hint.ts';
-import type {
-  Messages,
-  AskSpec,
-  HandlerReplyOf,
-  NoRefusals,
-  PayloadOf,
-  RefusalInputs,
-  Refusing,
-  TellSpec,
-} from './protocol.ts';
+import type { Messages, AskSpec, HandlerReplyOf, NoRefusals, PayloadOf, RefusalInputs, Refusing, TellSpec } from './protocol.ts';
 import type { Arguments } from './ref.ts';
 
 /**
@@ -173,3 +163,9 @@ export type Outbox<M extends Messages, Own extends Messages, Advice = never> = {
       readonly cancel: (why?: string) => void;
     }
   : unknown);
+
+/**
+ * A type without members. Intersected with another type, it adds the text to the compiler's errors about that type,
+ * which print a type's name and arguments.
+ */
+type Hint<Text extends string> = { readonly [Key in never]: Text };

@@ -5,8 +5,8 @@
 // A full backlog is read (surveyed) to find its senders. If those whose messages fail have filled it, only they are rejected.
 
 import type { Runtime } from '@actor/core';
-import { backoffMs, pause, type StateQueue } from '@actor/core/plugin';
-import { backlogMax, type BacklogSurvey, surveyBacklog } from './backlog-survey.ts';
+import { backoffMs, pause, queueCountMax, type StateQueue } from '@actor/core/plugin';
+import { blockedSendersMax } from './blocked-senders.ts';
 
 const sendsBetweenBacklogChecks = 100;
 const fullBacklogPollMs = 1_000;
@@ -94,4 +94,53 @@ export class BacklogGuard {
   #survey(receiver: string): Promise<BacklogSurvey> {
     return surveyBacklog(this.#queue, receiver).catch(() => ({ failingSenders: new Set(), freeCount: 0 }));
   }
+}
+
+/** The number of waiting messages at which further sends to their receiver are rejected. */
+export const backlogMax: number = queueCountMax;
+
+interface BacklogSurvey {
+  /** The senders whose oldest message has failed and waits for a retry, or waits for a newer application version. */
+  readonly failingSenders: ReadonlySet<string>;
+  /** The number of messages that the other senders may add. */
+  readonly freeCount: number;
+}
+
+/**
+ * The size of the first page. It can be small, because an inbox delivers in order, so failed messages are usually at
+ * the front.
+ */
+const firstSurveyPageMax = 100;
+const surveyPageMax = 1_000;
+const surveyPageMaxBytes = 2_000_000;
+const surveyPagesMax = 200;
+
+/**
+ * Reads a backlog that has reached `backlogMax`, and finds its failing senders. It may miss a message that is written
+ * meanwhile, which only makes the count too low.
+ */
+async function surveyBacklog(
+  queue: Pick<StateQueue, 'read'>,
+  receiver: string,
+): Promise<BacklogSurvey> {
+  const failingSenders = new Set<string>();
+  let [after, otherCount] = [0, 0];
+  for (let pages = 0; pages < surveyPagesMax; pages += 1) {
+    const page = await queue.read(receiver, {
+      after,
+      limit: pages === 0 ? firstSurveyPageMax : surveyPageMax,
+      maxBytes: surveyPageMaxBytes,
+      exceptSenders: [...failingSenders],
+    });
+    if (page.length === 0) return { failingSenders, freeCount: backlogMax - otherCount };
+    for (const { sender, attempts, dueMs, sequence } of page) {
+      if (attempts > 0 || dueMs > 0) failingSenders.add(sender);
+      if (!failingSenders.has(sender)) otherCount += 1;
+      after = sequence;
+    }
+    // Stop after the first page if no sender is failing. The receiver is then only slow or unavailable.
+    if (failingSenders.size === 0 || failingSenders.size >= blockedSendersMax || otherCount >= backlogMax)
+      break;
+  }
+  return { failingSenders, freeCount: 0 };
 }

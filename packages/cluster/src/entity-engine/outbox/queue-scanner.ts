@@ -3,7 +3,7 @@
 // store, each scans a part of the queue, in proportion to the number of shards that it owns.
 
 import { type DueWork, timeSkippings } from '@actor/core/internal';
-import { pause, queueCountMax, type QueueHead } from '@actor/core/plugin';
+import { pause, queueCountMax, type QueueHead, type QueueHeadsOptions } from '@actor/core/plugin';
 import type { QueueStore } from '../persistence/store-adapter.ts';
 import { CleanupRunner } from '../collections/cleanup-runner.ts';
 import { isCleanupDue } from '../collections/item-cleanup.ts';
@@ -12,12 +12,6 @@ import { isProbe } from './probe-cleanup.ts';
 import { isNonEntityKey, parseEntityKey } from '../persistence/entity-key.ts';
 import { pageMaxBytes } from './queue-page.ts';
 import { outageDelayMaxMs } from './retry-policy.ts';
-import {
-  nextCursorInScanShare,
-  rangesOfScanShare,
-  scanPartOfPosition,
-  type ScanShare,
-} from './scan-share.ts';
 import { resendStrandedReplies } from './stranded-replies.ts';
 import type { RetentionClock } from '../deduplication/retention-clock.ts';
 import type { EngineContext } from '../context/engine-context.ts';
@@ -92,6 +86,12 @@ const scansBetweenNotificationsMax = 16;
 /** The number of scans after which the message of a wrapper check counts as abandoned. */
 const abandonedProbeScans = 10;
 const trackedReceiversMax = 100_000;
+const positionPrefixRange = 2 ** 32;
+/**
+ * The maximum number of ranges in a scan, each of which costs the store a lookup. Only a type with over 2,000 shards
+ * can exceed it.
+ */
+const rangesMax = 1_000;
 
 export class QueueScanner {
   readonly #options: QueueScannerOptions;
@@ -264,3 +264,41 @@ const fingerprintOf = ({ id, count, newestSequence }: QueueHead): string =>
   newestSequence === undefined
     ? `${id} ${count}`
     : `${id} ${Math.min(count, quickCountMax)} ${newestSequence}`;
+
+/**
+ * The parts of a queue that this node scans. The queue is divided into `count` equal parts. All nodes must divide it
+ * in the same way, or a deploy would leave parts unscanned.
+ */
+export interface ScanShare {
+  readonly count: number;
+  readonly isMine: (part: number) => boolean;
+}
+
+
+const scanPartOfPosition = (position: string, { count }: ScanShare): number =>
+  Math.floor((Number.parseInt(position.slice(0, 8) || '0', 16) * count) / positionPrefixRange);
+
+const startOfPart = (part: number, { count }: ScanShare): string =>
+  Math.ceil((part * positionPrefixRange) / count)
+    .toString(16)
+    .padStart(8, '0');
+
+/** Returns the cursor from which to continue after a position, or undefined if this node scans no later part. */
+function nextCursorInScanShare(position: string, share: ScanShare): string | undefined {
+  const current = scanPartOfPosition(position, share);
+  for (let part = current; part < share.count; part += 1)
+    if (share.isMine(part)) return part === current ? position : startOfPart(part, share);
+  return undefined;
+}
+
+/** Returns the positions of this node's parts. Adjacent parts form one range. Too many ranges give undefined. */
+function rangesOfScanShare(share: ScanShare): QueueHeadsOptions['ranges'] {
+  const ranges = [];
+  for (let part = 0; part < share.count; part += 1) {
+    if (!share.isMine(part)) continue;
+    const from = startOfPart(part, share);
+    while (part < share.count && share.isMine(part)) part += 1;
+    ranges.push({ from, to: part < share.count ? startOfPart(part, share) : undefined });
+  }
+  return ranges.length > rangesMax ? undefined : ranges;
+}
