@@ -1,20 +1,16 @@
 // The graceful shutdown of a node: `leave()`, `stop()` and the cleanup after a failure. `leave()` and `stop()` each run once, and later
-// calls wait for the first. `shutdown-steps.ts` defines the order of the steps.
+// calls wait for the first. The steps are, in order: hand over entities to other nodes, stop the actors, leave the
+// cluster, and release all resources.
 
 import { pause } from '@actor/core/plugin';
+import type { ActorSystem } from '@actor/core';
 import { drainingReason } from '../operations/monitoring/health.ts';
 import type { Parts } from './parts.ts';
-import {
-  completesWithin,
-  type EndOptions,
-  endOptions,
-  validateEndOptions,
-  type NodeStopOptions,
-  runShutdownSteps,
-  type ShutdownStep,
-} from '../primitives/shutdown.ts';
-import { type StoppingNode, disconnectSteps, stepsToLeave, stepsToStop } from './shutdown-steps.ts';
+import { completesWithin, type EndOptions, endOptions, validateEndOptions, type NodeStopOptions, runShutdownSteps, type ShutdownStep } from '../primitives/shutdown.ts';
 import type { Settings } from './settings.ts';
+import type { StateStores } from '../entity-engine/persistence/state-stores.ts';
+import type { IncarnationManager } from './incarnation-manager.ts';
+import type { NodeStatus } from './node-status.ts';
 
 export interface GracefulShutdownOptions extends StoppingNode {
   readonly settings: Settings;
@@ -167,4 +163,63 @@ export class GracefulShutdown {
     const { runtime, logger } = this.#options.settings.config;
     return runShutdownSteps(steps, { deadlineMs, runtime, logger });
   }
+}
+
+interface StoppingNode {
+  readonly system: ActorSystem;
+  readonly incarnations: IncarnationManager;
+  readonly stores: StateStores;
+  readonly status: NodeStatus;
+}
+
+/** Returns the steps for leaving the cluster permanently. Local actors keep running. */
+function stepsToLeave(node: StoppingNode): readonly ShutdownStep[] {
+  const vote: ShutdownStep = {
+    name: 'vote',
+    share: 0.7,
+    run: (ms) => node.incarnations.coordination?.leave({ deadlineMs: ms }),
+  };
+  return [handoverStep(node), ...disconnectSteps(node, vote)];
+}
+
+/**
+ * Returns the steps for stopping the node.
+ * @param leave - runs or awaits `leave()`. Undefined unless the node leaves the cluster permanently.
+ */
+function stepsToStop(
+  node: StoppingNode,
+  leave: ShutdownStep['run'] | undefined,
+): readonly ShutdownStep[] {
+  return [
+    leave === undefined ? handoverStep(node) : { name: 'leave', share: 0.9, run: leave },
+    // Stop the actors while the node is still connected, so that remote callers receive their replies.
+    { name: 'actors', share: 0.6, run: (ms) => node.system.stop({ deadlineMs: ms }) },
+    ...(leave === undefined ? disconnectSteps(node) : []),
+  ];
+}
+
+/** Returns the handover step. It must run before the actors stop, or the queued messages of entities would be lost. */
+function handoverStep({ incarnations }: StoppingNode): ShutdownStep {
+  return { name: 'hand-over', share: 0.5, run: (ms) => incarnations.current?.handOver(ms) };
+}
+
+/**
+ * Returns the steps that disconnect the node from the cluster. They release everything that would prevent the process
+ * from exiting. Local actors keep running.
+ * @param beforeConsensusStops - extra steps that need a running consensus
+ */
+function disconnectSteps(
+  { incarnations, stores, status }: StoppingNode,
+  ...beforeConsensusStops: readonly ShutdownStep[]
+): readonly ShutdownStep[] {
+  // The peers of a member expect to be notified when it leaves.
+  const isMember = status.isActive || status.current === 'leaving';
+  return [
+    { name: 'joining', share: 0.3, run: () => incarnations.close() },
+    { name: 'stores', share: 0.5, run: (ms) => stores.stop({ deadlineMs: ms }) },
+    ...beforeConsensusStops,
+    { name: 'coordination', share: 0.5, run: (ms) => incarnations.consensus?.stop({ deadlineMs: ms }) },
+    { name: 'departure', share: 0.6, run: (ms) => (isMember ? incarnations.current?.leave(ms) : undefined) },
+    { name: 'life', share: 1, run: (ms) => incarnations.current?.stop(ms) },
+  ];
 }

@@ -1,30 +1,28 @@
 // One incarnation of a node: the period from joining the cluster until the node stops or is declared dead. Each incarnation creates its own
 // transport, membership, remoting and discovery, so that no state of an earlier one can leak into it. The actor system outlives it.
 
-import {
-  ActorError,
-  formatAddress,
-  isActorError,
-  type Member,
-  type Metadata,
-  type NodeAddress,
-  type NodeId,
-} from '@actor/core';
+import { ActorError, formatAddress, isActorError, type Member, type Metadata, type NodeAddress, type NodeId } from '@actor/core';
 import { type Membership, messageOf } from '@actor/core/plugin';
 import type { Entities } from '../entity-engine/entities/entities.ts';
-import { runShutdownSteps, completesWithin, type WorkBudget } from '../primitives/shutdown.ts';
+import { completesWithin, runShutdownSteps, type ShutdownStep, type WorkBudget } from '../primitives/shutdown.ts';
 import { startComponents, stopComponents } from './component-order.ts';
 import { Components } from './components.ts';
 import { type DeathNotice, watchForSuccessor } from './death-notice.ts';
 import type { IncarnationOptions } from './incarnation-options.ts';
-import { leavingSteps } from './leaving.ts';
 import type { EntityTypeConfig } from '../entity-engine/context/entity-options.ts';
+import type { CompleteConfig } from '../config/config.ts';
 
 /**
  * The maximum fraction of a leaving node's handover time that it spends on telling the other nodes to forget
  * its registered services. The time is limited because a peer may never acknowledge that message.
  */
 const serviceWithdrawalTimeFraction = 0.4;
+/**
+ * How long a leaving node waits for members to acknowledge its last pub/sub notice, which says that all
+ * values it has published were delivered. If a member misses the notice, its subscribers are merely told that
+ * they may have missed values.
+ */
+const topicFlushAckTimeoutMs = 250;
 
 export class Incarnation {
   readonly options: IncarnationOptions;
@@ -235,4 +233,31 @@ export class Incarnation {
     membership?.setMetadata({ ...this.#metadata, ...observedOwnership?.types });
     discovery?.markRegistrationStale();
   }
+}
+
+
+/**
+ * Returns the steps with which an incarnation leaves the cluster gracefully: deregister from discovery, flush the
+ * outgoing messages, and notify the members.
+ */
+function leavingSteps(components: Components, config: CompleteConfig): readonly ShutdownStep[] {
+  const { discovery, remoting, directorySync, membership } = components;
+  const { nodeId, runtime } = config;
+  let isFlushed = false;
+  const flush = async (ms: number): Promise<void> => {
+    directorySync?.beginFlush();
+    isFlushed = await completesWithin(runtime, ms, async (signal) => remoting?.flushed({ signal }));
+  };
+  const announce = async (ms: number): Promise<void> => {
+    if (isFlushed)
+      await completesWithin(runtime, Math.min(ms, topicFlushAckTimeoutMs), async () =>
+        directorySync?.announceFlushed(),
+      );
+  };
+  return [
+    { name: 'deregister', share: 0.2, run: async () => discovery?.deregister(nodeId) },
+    { name: 'flush', share: 0.5, run: flush },
+    { name: 'announce', share: 0.3, run: announce },
+    { name: 'leave', share: 0.9, run: async () => membership?.leave() },
+  ];
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { diffValues } from '../../src/operations/console/state-diff.ts';
+import { diffValues } from '../../src/operations/console/history.ts';
 import { toDisplayJson } from '../../src/operations/console/display-json.ts';
 
 test('toDisplayJson tags non-JSON values, marks opaque ones, and escapes data that looks like a tag', () => {

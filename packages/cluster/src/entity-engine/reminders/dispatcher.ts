@@ -1,20 +1,12 @@
 // Sends due reminders to their entities with limited concurrency, and stores the outcome of each.
 
-import { ActorError, isActorError } from '@actor/core';
+import { ActorError, isActorError, type Runtime, type Timer } from '@actor/core';
 import { isStoreFull, workObservers } from '@actor/core/internal';
-import { backoffMs, pause, storageError } from '@actor/core/plugin';
+import { backoffMs, pause, Semaphore, storageError } from '@actor/core/plugin';
 import type { Alarm } from './alarm.ts';
 import type { Calendar } from './calendar.ts';
-import {
-  hasFailed,
-  heldUpOccurrencesMax,
-  scheduleAfterFailure,
-  scheduleAfterSuccess,
-  type ScheduleState,
-} from './schedule-state.ts';
+import { hasFailed, heldUpOccurrencesMax, scheduleAfterFailure, scheduleAfterSuccess, type ScheduleState } from './schedule-state.ts';
 import { Delivery } from './delivery.ts';
-import { concurrentDeliveriesMax, DeliveryPermits } from './delivery-permits.ts';
-import { ExpiryGroups } from './expiry-groups.ts';
 import { expiryReminder, type StoredReminder, occurrenceKeyOf } from './reminder.ts';
 import type { ReminderStores } from './reminder-stores.ts';
 import type { TypeContext } from '../context/type-context.ts';
@@ -50,6 +42,22 @@ const warnAfterFailedDeliveries = 10;
 const expiryRecheckMinMs = 50;
 /** The maximum length of a stored failure message, in characters. */
 const failureMessageMaxLength = 100;
+/** The limit for first attempts. Retries have as many permits of their own. */
+const concurrentDeliveriesMax = 50;
+/**
+ * The limit for one entity. It handles one reminder at a time, but with several in flight, their outcomes can share a
+ * write.
+ */
+const deliveriesPerEntityMax = 10;
+/**
+ * The limit for first attempts to delete expired entities. Deletions must keep up with creations, which take one
+ * round trip and run 100 at a time. A deletion takes three: a load, a read of the queue and a write.
+ */
+const concurrentExpiriesMax = 300;
+/** The longest time that a deletion waits for others. */
+const expiryGroupDelayMs = 250;
+/** The number of deletions in quick succession that start without waiting. */
+const ungroupedExpiriesMax = 10;
 
 export class Dispatcher {
   readonly #options: DispatcherOptions;
@@ -394,4 +402,72 @@ function isUndelivered(error: ActorError): boolean {
   // every retry.
   if (details['isInStart'] === true) return false;
   return hasThrown(error) ? outcome === 'none' : retryable || code === 'ACTOR_TERMINATED';
+}
+
+
+/**
+ * Limits the concurrent reminder deliveries of one entity type, so that neither retries nor one entity's reminders
+ * can take all permits.
+ */
+class DeliveryPermits {
+  readonly #firstAttempts = new Semaphore(concurrentDeliveriesMax);
+  readonly #expiries = new Semaphore(concurrentExpiriesMax);
+  readonly #retries = new Semaphore(concurrentDeliveriesMax);
+  /** The entities that hold a permit or wait for one, by id. */
+  readonly #entities = new Map<string, { readonly permits: Semaphore; users: number }>();
+
+  /** Waits for a permit, and resolves with the function that releases it. */
+  async acquire(id: string, isRetry: boolean, isExpiry = false): Promise<() => void> {
+    const entity = this.#entities.get(id) ?? { permits: new Semaphore(deliveriesPerEntityMax), users: 0 };
+    this.#entities.set(id, entity);
+    entity.users += 1;
+    const releaseOwn = await entity.permits.acquire();
+    const firstAttempts = isExpiry ? this.#expiries : this.#firstAttempts;
+    const releaseShared = await (isRetry ? this.#retries : firstAttempts).acquire();
+    return () => {
+      releaseShared();
+      releaseOwn();
+      entity.users -= 1;
+      if (entity.users === 0) this.#entities.delete(id);
+    };
+  }
+}
+
+
+/**
+ * Groups the deletions of entities that expire in quick succession, so that the store can batch their loads and
+ * writes. Only the background deletion is delayed: a message for an expired entity checks the deadline itself.
+ */
+class ExpiryGroups {
+  readonly #runtime: Runtime;
+  readonly #sizeMax: number;
+  readonly #waiting: (() => void)[] = [];
+  #timer: Timer | undefined;
+  #lastJoinMs = -Infinity;
+  /** The number of deletions since the last gap of `expiryGroupDelayMs`. */
+  #streakLength = 0;
+
+  constructor(runtime: Runtime, sizeMax: number) {
+    this.#runtime = runtime;
+    this.#sizeMax = sizeMax;
+  }
+
+  /** Returns a promise that resolves when a deletion may start, or undefined if it may start now. */
+  join(): Promise<void> | undefined {
+    const nowMs = this.#runtime.monotonicMs();
+    this.#streakLength = nowMs - this.#lastJoinMs < expiryGroupDelayMs ? this.#streakLength + 1 : 1;
+    this.#lastJoinMs = nowMs;
+    if (this.#streakLength <= ungroupedExpiriesMax) return undefined;
+    return new Promise((resolve) => {
+      if (this.#waiting.push(resolve) === this.#sizeMax) this.release();
+      else this.#timer ??= this.#runtime.after(expiryGroupDelayMs, () => this.release());
+    });
+  }
+
+  /** Lets the waiting deletions start. */
+  release(): void {
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    for (const resolve of this.#waiting.splice(0)) resolve();
+  }
 }

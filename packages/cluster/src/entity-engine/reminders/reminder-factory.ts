@@ -1,11 +1,11 @@
 // Validates the reminders that an application sets, and turns them into changes for a reminder store.
 
+import { types } from 'node:util';
 import type { Headers, SubjectOption } from '@actor/core';
-import type { KeepOptions, ReminderRequest, SavedReminder } from '@actor/core/internal';
+import type { KeepOptions, ReminderRequest, SavedReminder, WakeOptions } from '@actor/core/internal';
 import { optionRules as rules, OptionTable, requireText } from '@actor/core/plugin';
 import type { Calendar } from './calendar.ts';
-import { scheduleAfterSuccess, initialSchedule, type Recurrence } from './schedule-state.ts';
-import { readDeadline } from './deadline.ts';
+import { dateMaxMs, initialSchedule, invalidTimeError, readTime, type Recurrence, scheduleAfterSuccess } from './schedule-state.ts';
 import { type ReminderChange, expiryReminder, type StoredReminder } from './reminder.ts';
 import { requireMessage, toStoredMessage } from './reminder-message.ts';
 import type { TypeContext } from '../context/type-context.ts';
@@ -35,6 +35,13 @@ export interface SetReminderAttempt {
  * a failure message.
  */
 const scheduleReserveBytes = 60;
+const dayMs = 86_400_000;
+const yearMs = 365 * dayMs;
+/**
+ * The smallest plausible `deleteAt` timestamp, 9 September 2001. A smaller number is probably a duration or a
+ * time in seconds.
+ */
+const plausibleTimestampMinMs = 1e12;
 
 const savedReminderOptions = new OptionTable<SavedReminder & SubjectOption, keyof SavedReminder | 'subject'>(
   {
@@ -158,4 +165,45 @@ export class ReminderFactory {
       throw error;
     }
   }
+}
+
+
+/**
+ * Converts the argument of `ctx.deleteAt` or `ctx.deleteAfter` to a deadline in milliseconds since 1970. Returns null
+ * for never, or undefined if the options do not change it. A deletion cannot be undone, so a value that is probably a
+ * mistake is rejected.
+ * @throws {@link ActorError} ACTOR_CONFIG_INVALID naming the option.
+ */
+function readDeadline(
+  { deleteAt, deleteAfterMs }: WakeOptions,
+  now: () => number,
+): number | null | undefined {
+  if (deleteAfterMs === undefined)
+    return deleteAt === undefined || deleteAt === null ? deleteAt : readDeleteAt(deleteAt, now());
+  if (deleteAfterMs === null) return null;
+  // Zero is rejected, because callers often use it to mean "never".
+  const deadlineMs = typeof deleteAfterMs === 'number' && deleteAfterMs > 0 ? now() + deleteAfterMs : NaN;
+  if (deadlineMs <= dateMaxMs) return Math.ceil(deadlineMs);
+  const why = 'it must be a positive, finite number of milliseconds, or null for never';
+  throw invalidTimeError('deleteAfterMs', deleteAfterMs, why);
+}
+
+function readDeleteAt(deleteAt: unknown, nowMs: number): number {
+  const atMs = types.isDate(deleteAt) || typeof deleteAt === 'number' ? Number(deleteAt) : NaN;
+  if (!(atMs > 0))
+    throw invalidTimeError(
+      'deleteAt',
+      deleteAt,
+      'it must be a valid Date after 1970, the milliseconds since 1970, or null for never',
+    );
+  const isWholeYears =
+    typeof deleteAt === 'number' && (atMs % yearMs === 0 || atMs % (yearMs + dayMs / 4) === 0);
+  // Reject a number that looks like a duration or like seconds, but only if it is over a year in the past. A
+  // simulated clock may really be near 1970.
+  if (atMs < nowMs - yearMs && (atMs < plausibleTimestampMinMs || isWholeYears)) {
+    const year = 1970 + Math.floor(atMs / yearMs);
+    const why = `${atMs} is a time around ${year}. Give milliseconds since 1970, not seconds; for a duration, use deleteAfter()`;
+    throw invalidTimeError('deleteAt', deleteAt, why);
+  }
+  return Math.ceil(readTime(atMs, nowMs, 'deleteAt'));
 }

@@ -7,10 +7,9 @@ import { EntityReader, type LineChunks } from './entity-reader.ts';
 import type { ExportSource } from './export-source.ts';
 import { readMessages } from './message-reader.ts';
 import { readRepliesOfEntity, readRepliesOfTypes } from './reply-reader.ts';
-import { type ExportedType, transferRefused } from './stored-type.ts';
+import { type ExportedType, type ListedType, transferRefused } from './stored-type.ts';
 import { readType } from './type-reader.ts';
 import { describeUnreadType, onePerStore } from './unhosted-types.ts';
-import { warnOfUnnamedTombstones } from './unnamed-tombstones.ts';
 
 export function readExportLines(source: ExportSource): LineChunks {
   const { type, id } = source.request;
@@ -77,3 +76,24 @@ async function refuseIfHeld({ name, config }: ExportedType, reader: EntityReader
     `${name}/${id} has no data of its own. Any data that it has is stored in ${name}/${holder}, together with that of others. Export that id instead.`,
   );
 }
+
+/**
+ * Warns about the tombstones that an earlier release has stored without their ids. Their deduplication keys can't be
+ * exported, because the target needs the id to find a key's shard and hash.
+ *
+ * Scans the whole store of the type. It yields no lines, but lets a page end between two parts of the scan.
+ */
+async function* warnOfUnnamedTombstones(type: ListedType, warnings: string[]): LineChunks {
+  if (type.index.countUnnamedTombstones === undefined) return;
+  let after: string | undefined;
+  let count = 0;
+  do {
+    const page = await type.index.countUnnamedTombstones(after);
+    [after, count] = [page.next, count + page.count];
+    yield [];
+  } while (after !== undefined);
+  if (count > 0) warnings.push(describeTombstones(type, count));
+}
+
+const describeTombstones = ({ name }: ListedType, count: number): string =>
+  `The file lacks the deduplication keys of ${count} deleted ${count === 1 ? 'entity' : 'entities'} in the store of "${name}", because an earlier release left the deletion unfinished and stored no id. After an import, a retry of a message from before that deletion is handled again. This is harmless if no caller still retries such a message.`;
