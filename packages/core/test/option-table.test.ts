@@ -1,6 +1,6 @@
 import { describe, expect, test, vi } from 'vitest';
 import { optionRules as rules, OptionTable } from '../src/plugin/index.ts';
-import { suggestName } from '../src/options/spelling.ts';
+import { suggestName } from '../src/options/unknown-names.ts';
 
 interface Options {
   readonly dir: string;

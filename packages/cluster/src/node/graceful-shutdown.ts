@@ -2,8 +2,8 @@
 // calls wait for the first. The steps are, in order: hand over entities to other nodes, stop the actors, leave the
 // cluster, and release all resources.
 
-import { pause } from '@actor/core/plugin';
 import type { ActorSystem } from '@actor/core';
+import { pause } from '@actor/core/plugin';
 import { drainingReason } from '../operations/monitoring/health.ts';
 import type { Parts } from './parts.ts';
 import { completesWithin, type EndOptions, endOptions, validateEndOptions, type NodeStopOptions, runShutdownSteps, type ShutdownStep } from '../primitives/shutdown.ts';
@@ -11,6 +11,13 @@ import type { Settings } from './settings.ts';
 import type { StateStores } from '../entity-engine/persistence/state-stores.ts';
 import type { IncarnationManager } from './incarnation-manager.ts';
 import type { NodeStatus } from './node-status.ts';
+
+interface StoppingNode {
+  readonly system: ActorSystem;
+  readonly incarnations: IncarnationManager;
+  readonly stores: StateStores;
+  readonly status: NodeStatus;
+}
 
 export interface GracefulShutdownOptions extends StoppingNode {
   readonly settings: Settings;
@@ -163,13 +170,6 @@ export class GracefulShutdown {
     const { runtime, logger } = this.#options.settings.config;
     return runShutdownSteps(steps, { deadlineMs, runtime, logger });
   }
-}
-
-interface StoppingNode {
-  readonly system: ActorSystem;
-  readonly incarnations: IncarnationManager;
-  readonly stores: StateStores;
-  readonly status: NodeStatus;
 }
 
 /** Returns the steps for leaving the cluster permanently. Local actors keep running. */

@@ -1,10 +1,30 @@
 // Estimates the wait in a queue from its length and the rate at which it has recently moved (Little's law). It takes
 // constant space, and reads no clock.
 
-import { QueueAges } from './queue-ages.ts';
 
 /** A queue counts as long only once its items have really waited for this part of the estimate. */
 const waitedFractionMin = 1 / 8;
+
+/** The length of a queue, and the mean age of its items. @experimental */
+export class QueueAges {
+  length = 0;
+  #arrivalSumMs = 0;
+
+  add(arrivalMs: number): void {
+    this.length += 1;
+    this.#arrivalSumMs += arrivalMs;
+  }
+
+  remove(arrivalMs: number): void {
+    this.length -= 1;
+    this.#arrivalSumMs = this.length === 0 ? 0 : this.#arrivalSumMs - arrivalMs;
+  }
+
+  /** Returns the mean time for which the items have been in the queue, which must not be empty. */
+  meanAgeMs(nowMs: number): number {
+    return nowMs - this.#arrivalSumMs / this.length;
+  }
+}
 
 /** The length, rate and waits of one queue. @experimental */
 export class QueueEstimate extends QueueAges {

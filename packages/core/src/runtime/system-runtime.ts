@@ -4,13 +4,12 @@
 import { randomFillSync } from 'node:crypto';
 import { lookup } from 'node:dns/promises';
 import { scheduler } from 'node:timers/promises';
-
+import { readFileSync, readlinkSync } from 'node:fs';
 import type { Runtime, Timer } from './runtime.ts';
 import { SystemContext } from './system-context.ts';
 import { heapMaxBytes, onHeapCollected } from './system-heap.ts';
 import { runInEmptyContext } from './system-empty-context.ts';
 import { LoopDelayMonitor } from './system-loop-delay.ts';
-import { systemMachine } from './system-machine.ts';
 import { systemThreads } from './system-threads.ts';
 
 // The longest delay that `setTimeout` supports. Node.js treats a longer one as 1 ms.
@@ -106,5 +105,19 @@ class SystemTimer implements Timer {
     const remainingMs = this.#dueMs - performance.now();
     if (remainingMs > 0) this.#armTimeout(remainingMs);
     else this.#callback();
+  }
+}
+
+/**
+ * Identifies this machine's current boot and the process's network namespace, both of which Linux exposes. A
+ * restarted node compares them with those of its previous process. Only if they are equal does a free port prove that
+ * the previous process has exited.
+ */
+function systemMachine(): string | undefined {
+  try {
+    const boot = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
+    return `${boot} ${readlinkSync('/proc/self/ns/net')}`;
+  } catch {
+    return undefined;
   }
 }

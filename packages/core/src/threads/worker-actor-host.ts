@@ -16,35 +16,18 @@ import type { BridgePort, Tenant } from '../kernel/bridge.ts';
 import { pathOf } from '../addresses/address.ts';
 import type { LocalActor } from '../addresses/local-path.ts';
 import type { Serving } from '../exchange/serving.ts';
-import { silentLogger } from '../runtime/logger.ts';
+import { type Logger, type LogMethod, silentLogger } from '../runtime/logger.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import { ActorSystem } from '../system/system.ts';
 import { CrossThreadRecipient } from './cross-thread-recipient.ts';
-import {
-  type Batch,
-  splitIntoFrames,
-  FrameWriter,
-  type FromThreadFrame,
-  type MessageFrame,
-  type PostBatch,
-  type ToThreadFrame,
-} from './frames.ts';
-import {
-  type PlaceholderFixup,
-  packError,
-  type RefData,
-  type PackedError,
-  unpack,
-  unpackError,
-  PayloadPacker,
-  serializeRef,
-} from './payload.ts';
+import { type Batch, FrameWriter, type FromThreadFrame, type LogFrame, type MessageFrame, type PostBatch, splitIntoFrames, type ToThreadFrame } from './frames.ts';
+import { type PlaceholderFixup, packError, type RefData, type PackedError, unpack, unpackError, PayloadPacker, serializeRef } from './payload.ts';
 import { toRequestHead } from './request-frames.ts';
 import { SharedProgress } from './system-progress.ts';
 import { WorkerStreamTask, WorkerTask, type TaskHost } from './task.ts';
 import { DeadLetterForwarder } from './dead-letter-forwarder.ts';
 import { ThreadLine } from './thread-line.ts';
-import { createThreadLogger } from './thread-logger.ts';
+import { isActorError } from '../errors.ts';
 
 /** The data that a worker thread receives when it starts. */
 export interface WorkerConfig {
@@ -301,4 +284,42 @@ function eventFrame(event: SystemEvent): FromThreadFrame {
 
 function toStopReason(kind: string, error: PackedError | undefined): StopReason {
   return (error === undefined ? { kind } : { kind, error: unpackError(error) }) as StopReason;
+}
+
+type LogFrameWriter = Pick<FrameWriter<LogFrame>, 'packer' | 'add'>;
+
+/** Creates a logger that forwards its lines to the main thread's logger. */
+function createThreadLogger(
+  frames: LogFrameWriter,
+  onFrameWritten: () => void,
+  bindings: object = {},
+): Logger {
+  const method =
+    (level: LogFrame[1]): LogMethod =>
+    (first: object | string, given?: string) => {
+      const [fields, text] =
+        typeof first === 'string' ? [bindings, first] : [{ ...bindings, ...first }, given];
+      const { value, changes } = frames.packer.packForLog(fields);
+      try {
+        frames.add(['log', level, value, changes, text]);
+      } catch (error) {
+        if (!isActorError(error)) throw error;
+        frames.add([
+          'log',
+          level,
+          { fieldsLost: error.message },
+          undefined,
+          typeof text === 'string' ? text : undefined,
+        ]);
+      }
+      onFrameWritten();
+    };
+  return {
+    trace: method('trace'),
+    debug: method('debug'),
+    info: method('info'),
+    warn: method('warn'),
+    error: method('error'),
+    child: (more) => createThreadLogger(frames, onFrameWritten, { ...bindings, ...more }),
+  };
 }

@@ -1,7 +1,7 @@
 // Resolves entity addresses, which refs use, and entity paths, which other nodes send to.
 
-import type { Envelope, Recipient, Resolver, Watcher } from '@actor/core/internal';
 import type { NodeId, Protocol, SendResult } from '@actor/core';
+import type { Envelope, Recipient, Resolver, Watcher } from '@actor/core/internal';
 import { entityAddress, isEntityId, readEntityAddress, readEntityPath } from '../context/entity-address.ts';
 import type { Destination, EntityRouter } from './entity-router.ts';
 

@@ -8,6 +8,9 @@ import type { Runtime } from '@actor/core';
 import { backoffMs, pause, queueCountMax, type StateQueue } from '@actor/core/plugin';
 import { blockedSendersMax } from './blocked-senders.ts';
 
+/** The number of waiting messages at which further sends to their receiver are rejected. */
+export const backlogMax: number = queueCountMax;
+
 const sendsBetweenBacklogChecks = 100;
 const fullBacklogPollMs = 1_000;
 const trackedReceiversMax = 10_000;
@@ -16,6 +19,22 @@ const trackedReceiversMax = 10_000;
  * one of its messages.
  */
 const surveyBackoff = { minMs: fullBacklogPollMs, maxMs: 8_000 };
+
+/**
+ * The size of the first page of a survey. It can be small, because an inbox delivers in order, so failed messages are usually at
+ * the front.
+ */
+const firstSurveyPageMax = 100;
+const surveyPageMax = 1_000;
+const surveyPageMaxBytes = 2_000_000;
+const surveyPagesMax = 200;
+
+interface BacklogSurvey {
+  /** The senders whose oldest message has failed and waits for a retry, or waits for a newer application version. */
+  readonly failingSenders: ReadonlySet<string>;
+  /** The number of messages that the other senders may add. */
+  readonly freeCount: number;
+}
 
 interface FullBacklog extends BacklogSurvey {
   /** The number of messages that this node has added since the survey. */
@@ -95,25 +114,6 @@ export class BacklogGuard {
     return surveyBacklog(this.#queue, receiver).catch(() => ({ failingSenders: new Set(), freeCount: 0 }));
   }
 }
-
-/** The number of waiting messages at which further sends to their receiver are rejected. */
-export const backlogMax: number = queueCountMax;
-
-interface BacklogSurvey {
-  /** The senders whose oldest message has failed and waits for a retry, or waits for a newer application version. */
-  readonly failingSenders: ReadonlySet<string>;
-  /** The number of messages that the other senders may add. */
-  readonly freeCount: number;
-}
-
-/**
- * The size of the first page. It can be small, because an inbox delivers in order, so failed messages are usually at
- * the front.
- */
-const firstSurveyPageMax = 100;
-const surveyPageMax = 1_000;
-const surveyPageMaxBytes = 2_000_000;
-const surveyPagesMax = 200;
 
 /**
  * Reads a backlog that has reached `backlogMax`, and finds its failing senders. It may miss a message that is written

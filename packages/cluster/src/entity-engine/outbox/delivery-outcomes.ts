@@ -171,7 +171,7 @@ export class DeliveryOutcomes {
 
   /**
    * Gives a message a due time that has already passed. That delays nothing, but a full backlog then counts the
-   * messages of its sender against that sender only: see backlog-survey.ts.
+   * messages of its sender against that sender only: see backlog-guard.ts.
    */
   async markAsWaiting({ source, message }: QueuedDelivery): Promise<false> {
     const { sequence, id, receiver, attempts } = message;

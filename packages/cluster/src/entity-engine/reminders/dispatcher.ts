@@ -42,7 +42,7 @@ const warnAfterFailedDeliveries = 10;
 const expiryRecheckMinMs = 50;
 /** The maximum length of a stored failure message, in characters. */
 const failureMessageMaxLength = 100;
-/** The limit for first attempts. Retries have as many permits of their own. */
+/** The limit on concurrent first attempts. Retries have as many permits of their own. */
 const concurrentDeliveriesMax = 50;
 /**
  * The limit for one entity. It handles one reminder at a time, but with several in flight, their outcomes can share a
@@ -54,7 +54,7 @@ const deliveriesPerEntityMax = 10;
  * round trip and run 100 at a time. A deletion takes three: a load, a read of the queue and a write.
  */
 const concurrentExpiriesMax = 300;
-/** The longest time that a deletion waits for others. */
+/** The longest time that the deletion of an expired entity waits for others. */
 const expiryGroupDelayMs = 250;
 /** The number of deletions in quick succession that start without waiting. */
 const ungroupedExpiriesMax = 10;
