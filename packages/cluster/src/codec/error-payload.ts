@@ -1,6 +1,5 @@
 // Encodes an error inside a payload as an array: the name, the message, the cause, and the errors of an
-// AggregateError. The error's code and other own properties come last, so that nodes of the oldest supported
-// release, which don't know them, can ignore them.
+// AggregateError. The error's code and other own properties come last, and are omitted if it has none.
 
 import { errorData, errorFromParts } from '@actor/core/internal';
 

@@ -6,8 +6,9 @@
 // other's nodes, and clocks can't tell which is the older. A claim on a founder can: that node has been in its cluster
 // from the start, so it was a member of the other one before. Its cluster is the stray one, and it tells the other members.
 //
-// A claim is the founding time of the refusing cluster, which 4187d223 compares with its own. A node that has left a stray
-// cluster claims that cluster's members with their own founding time instead, which only names the cluster.
+// A claim is the founding time of the refusing cluster, which the previous release compares with its own. A node that
+// has left a stray cluster claims that cluster's members with their own founding time instead, which only names the
+// cluster.
 
 import {
   type ActorError,

@@ -7,7 +7,7 @@
 /** The version of this release. A new cluster starts at it, and `cluster.upgrade()` commits it. */
 export const releaseVersion = 9;
 
-/** The version of the previous release, 4187d223. A starting node raises its cluster to it. */
+/** The version of the previous release. A starting node raises its cluster to it. */
 export const previousReleaseVersion = 8;
 
 /** A fix that needs a new stored format, and so has no effect until the cluster has committed `version`. */

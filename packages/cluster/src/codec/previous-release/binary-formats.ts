@@ -1,5 +1,5 @@
-// The binary frames of 4187d223, by channel. Unless a format says otherwise, the first byte is 0 for a request and 1 for
-// its reply.
+// The binary frames of the previous release, by channel. Unless a format says otherwise, the first byte is 0 for a
+// request and 1 for its reply.
 
 import type { DeadlockProbe } from '@actor/core/internal';
 import { bad, ByteReader, ByteWriter } from '@actor/core/membership';

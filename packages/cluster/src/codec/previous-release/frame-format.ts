@@ -1,4 +1,4 @@
-// The conversion between the messages of one channel and the frames of 4187d223.
+// The conversion between the messages of one channel and the frames of the previous release.
 
 export interface FrameFormat {
   /** Each format declares the part of the protocol's message type that it reads. */

@@ -1,5 +1,5 @@
-// The frames in which 4187d223 sends requests and control messages. Each format converts between those bytes and today's
-// message, which the protocol's schema then validates.
+// The frames in which the previous release sends requests and control messages. Each format converts between those
+// bytes and today's message, which the protocol's schema then validates.
 //
 // Delete this folder, and `FrameForm` with it, when that release is no longer the previous one. A node of version 9 sends
 // these frames until it has a handshake, has seen version 9 committed, or replies to a current frame. Its first join
@@ -20,9 +20,9 @@ const formatsByChannel: Readonly<Record<string, FrameFormat>> = {
 export const previousFormatOf = (channel: string): FrameFormat => formatsByChannel[channel] as FrameFormat;
 
 /**
- * A frame of 4187d223 starts with 0, 1 or `{`, and never with the marker. The exception is a membership frame, which starts
- * with a checksum. Its version follows that, where a current frame has a letter of its first field's name. A channel that 4187d223
- * lacks has only current frames.
+ * A frame of the previous release starts with 0, 1 or `{`, and never with the marker. The exception is a membership
+ * frame, which starts with a checksum. Its version follows that, where a current frame has a letter of its first
+ * field's name. A channel that the previous release lacks has only current frames.
  */
 export const isPreviousFrame = (channel: string, frame: Uint8Array): boolean =>
   (frame[0] !== frameMarker && channel in formatsByChannel) ||

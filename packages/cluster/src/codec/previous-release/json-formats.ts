@@ -1,4 +1,4 @@
-// The JSON frames of 4187d223, by channel.
+// The JSON frames of the previous release, by channel.
 
 import { Buffer } from 'node:buffer';
 import { bad } from '@actor/core/membership';

@@ -1,4 +1,5 @@
-// The membership frames of 4187d223: a CRC-32 of the remaining bytes, the version, the type, and the type's fields.
+// The membership frames of the previous release: a CRC-32 of the remaining bytes, the version, the type, and the type's
+// fields.
 
 import { crc32 } from 'node:zlib';
 import type { Member } from '@actor/core';

@@ -323,7 +323,7 @@ async function findOmittedTypes(query: OmissionQuery): Promise<readonly string[]
   const others = await index.otherKinds?.(named);
   if (others?.kinds.length === 0 && others.statesOfUnnamedKinds === 0) return undefined;
   if (await hasStates(store, type)) return undefined;
-  // In a replicated store, release 4187d223 leaves no sign of a type without states. So the type counts as new only if
+  // In a replicated store, an earlier release leaves no sign of a type without states. So the type counts as new only if
   // no other node serves it, and this release has run the omitted one.
   const isReplicated = store.group !== undefined;
   if (isReplicated) await ownership.storeBindings?.catchUp();

@@ -24,7 +24,7 @@ import type { OwnershipInspection } from '../../clustering/ownership/ownership-i
 export interface Inspection extends SystemInspection {
   readonly nodeId: NodeId;
   readonly appVersion: string | undefined;
-  /** The version of the node's release of the library. A node of release 4187d223 has version 8, and omits it. */
+  /** The version of the node's release of the library. A node of the previous release has version 8, and omits it. */
   readonly releaseVersion?: number | undefined;
   /**
    * The cluster's committed version, which {@link ClusterManager.upgrade} raises to `releaseVersion`. Undefined until the
