@@ -54,16 +54,14 @@ export class DeliveryOutcomes {
     const handlerError = await delivery.failure;
     if (delivery.write !== undefined) {
       const result = await delivery.write;
-      const isRefused = handlerError?.code === 'ACTOR_REFUSED';
       if (result !== undefined) {
         const writeError = toActorError(result.error);
         // A handler may turn the failure of its write, such as a constraint violation, into a refusal. After
         // an outage, the message waits even so.
-        const usesRefusal = isRefused && countsAsAttempt(writeError, true);
+        const usesRefusal = handlerError?.code === 'ACTOR_REFUSED' && countsAsAttempt(writeError, true);
         return this.handleFailure(delivery, usesRefusal ? handlerError : writeError);
       }
       // The write succeeded, so the message counts as applied, even if its handler threw afterwards.
-      if (isRefused) this.#logLateRefusal(delivery, handlerError);
       this.hasMadeProgress = true;
       return true;
     }
@@ -71,13 +69,6 @@ export class DeliveryOutcomes {
     if (delivery.withdrawn === undefined) return this.store(delivery, undefined);
     this.#inbox.readAgain(delivery.source);
     return false;
-  }
-
-  #logLateRefusal({ message: { receiver, sender } }: QueuedDelivery, err: ActorError): void {
-    this.#context.logger.error(
-      { err, entity: parseEntityKey(receiver).id, receiver, sender },
-      'a handler refused an outbox message after its write had applied it, so the sender is not told; refuse before you save or record',
-    );
   }
 
   async handleFailure(delivery: QueuedDelivery, error: ActorError): Promise<boolean> {
