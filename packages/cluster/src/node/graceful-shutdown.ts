@@ -6,7 +6,15 @@ import type { ActorSystem } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 import { drainingReason } from '../operations/monitoring/health.ts';
 import type { Parts } from './parts.ts';
-import { completesWithin, type EndOptions, endOptions, validateEndOptions, type NodeStopOptions, runShutdownSteps, type ShutdownStep } from '../primitives/shutdown.ts';
+import {
+  completesWithin,
+  type EndOptions,
+  endOptions,
+  validateEndOptions,
+  type NodeStopOptions,
+  runShutdownSteps,
+  type ShutdownStep,
+} from '../primitives/shutdown.ts';
 import type { Settings } from './settings.ts';
 import type { StateStores } from '../entity-engine/persistence/state-stores.ts';
 import type { IncarnationManager } from './incarnation-manager.ts';
@@ -186,10 +194,7 @@ function stepsToLeave(node: StoppingNode): readonly ShutdownStep[] {
  * Returns the steps for stopping the node.
  * @param leave - runs or awaits `leave()`. Undefined unless the node leaves the cluster permanently.
  */
-function stepsToStop(
-  node: StoppingNode,
-  leave: ShutdownStep['run'] | undefined,
-): readonly ShutdownStep[] {
+function stepsToStop(node: StoppingNode, leave: ShutdownStep['run'] | undefined): readonly ShutdownStep[] {
   return [
     leave === undefined ? handoverStep(node) : { name: 'leave', share: 0.9, run: leave },
     // Stop the actors while the node is still connected, so that remote callers receive their replies.

@@ -1,10 +1,23 @@
 // One incarnation of a node: the period from joining the cluster until the node stops or is declared dead. Each incarnation creates its own
 // transport, membership, remoting and discovery, so that no state of an earlier one can leak into it. The actor system outlives it.
 
-import { ActorError, formatAddress, isActorError, type Member, type Metadata, type NodeAddress, type NodeId } from '@actor/core';
+import {
+  ActorError,
+  formatAddress,
+  isActorError,
+  type Member,
+  type Metadata,
+  type NodeAddress,
+  type NodeId,
+} from '@actor/core';
 import { type Membership, messageOf } from '@actor/core/plugin';
 import type { Entities } from '../entity-engine/entities/entities.ts';
-import { completesWithin, runShutdownSteps, type ShutdownStep, type WorkBudget } from '../primitives/shutdown.ts';
+import {
+  completesWithin,
+  runShutdownSteps,
+  type ShutdownStep,
+  type WorkBudget,
+} from '../primitives/shutdown.ts';
 import { startComponents, stopComponents } from './component-order.ts';
 import { Components } from './components.ts';
 import { type DeathNotice, watchForSuccessor } from './death-notice.ts';
@@ -234,7 +247,6 @@ export class Incarnation {
     discovery?.markRegistrationStale();
   }
 }
-
 
 /**
  * Returns the steps with which an incarnation leaves the cluster gracefully: deregister from discovery, flush the

@@ -110,7 +110,7 @@ export class AddressRegistry {
  * reason `no-route`, and a ref resolves the address again for its next message.
  * @experimental
  */
-class Nobody implements Recipient {
+export class Nobody implements Recipient {
   readonly address: string;
   readonly uid: number | undefined;
   readonly isStale = true;

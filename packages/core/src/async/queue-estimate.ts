@@ -1,7 +1,6 @@
 // Estimates the wait in a queue from its length and the rate at which it has recently moved (Little's law). It takes
 // constant space, and reads no clock.
 
-
 /** A queue counts as long only once its items have really waited for this part of the estimate. */
 const waitedFractionMin = 1 / 8;
 

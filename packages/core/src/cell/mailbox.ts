@@ -294,7 +294,6 @@ interface ArrivalGroup {
   readonly until: number;
 }
 
-
 /**
  * Estimates how long the messages in a mailbox have been waiting. The mailbox is sampled periodically, because
  * reading the clock for every message would cost more than handling it. Messages that arrive between two samples get

@@ -1,6 +1,15 @@
 // Defines the types of `ctx.outbox`, through which an entity sends messages as part of its own write.
 
-import type { Messages, AskSpec, HandlerReplyOf, NoRefusals, PayloadOf, RefusalInputs, Refusing, TellSpec } from './protocol.ts';
+import type {
+  Messages,
+  AskSpec,
+  HandlerReplyOf,
+  NoRefusals,
+  PayloadOf,
+  RefusalInputs,
+  Refusing,
+  TellSpec,
+} from './protocol.ts';
 import type { Arguments } from './ref.ts';
 
 /**

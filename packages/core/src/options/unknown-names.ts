@@ -1,7 +1,6 @@
 // Decides what happens to a name that is not an option. Applications pass objects that also hold their own
 // settings, so such a name gets a warning. It is an error only if ignoring it would probably do harm.
 
-
 /** How an option table treats names that it has no row for. */
 export interface UnknownNameTerms {
   /**

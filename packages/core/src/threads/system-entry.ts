@@ -14,7 +14,6 @@ import type { Actor } from '../contract/actor.ts';
 // package anyway, and loading its source maps would take longer than loading its code.
 import '../index.ts';
 
-
 const post: PostBatch = (batch, moved) => parentPort?.postMessage(batch, moved);
 const config = Reflect.get(workerData as object, workerDataKey) as WorkerConfig;
 const { module, protocol } = config;

@@ -20,8 +20,26 @@ import { type Logger, type LogMethod, silentLogger } from '../runtime/logger.ts'
 import type { Runtime } from '../runtime/runtime.ts';
 import { ActorSystem } from '../system/system.ts';
 import { CrossThreadRecipient } from './cross-thread-recipient.ts';
-import { type Batch, FrameWriter, type FromThreadFrame, type LogFrame, type MessageFrame, type PostBatch, splitIntoFrames, type ToThreadFrame } from './frames.ts';
-import { type PlaceholderFixup, packError, type RefData, type PackedError, unpack, unpackError, PayloadPacker, serializeRef } from './payload.ts';
+import {
+  type Batch,
+  FrameWriter,
+  type FromThreadFrame,
+  type LogFrame,
+  type MessageFrame,
+  type PostBatch,
+  splitIntoFrames,
+  type ToThreadFrame,
+} from './frames.ts';
+import {
+  type PlaceholderFixup,
+  packError,
+  type RefData,
+  type PackedError,
+  unpack,
+  unpackError,
+  PayloadPacker,
+  serializeRef,
+} from './payload.ts';
 import { toRequestHead } from './request-frames.ts';
 import { SharedProgress } from './system-progress.ts';
 import { WorkerStreamTask, WorkerTask, type TaskHost } from './task.ts';

@@ -320,7 +320,6 @@ function deduplicationError(cause: unknown): ActorError {
   return new ActorError('ACTOR_SHARD_MOVING', why, { cause });
 }
 
-
 /**
  * Times the next sweep of the deduplication keys of deleted entities. The keys expire by the wall clock, so a sweep
  * is also due once that clock has jumped past its time.

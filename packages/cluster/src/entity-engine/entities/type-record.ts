@@ -20,7 +20,13 @@ import type { EntityTypeConfig } from '../context/entity-options.ts';
 import { findEarlierStamp } from '../queries/earlier-stamp.ts';
 import { EntityState } from '../persistence/entity-state.ts';
 import type { StateFormat } from '../persistence/state-format.ts';
-import { describeChanges, draftMigration, findChanges, type Outline, type OutlineChange } from '../persistence/state-outline.ts';
+import {
+  describeChanges,
+  draftMigration,
+  findChanges,
+  type Outline,
+  type OutlineChange,
+} from '../persistence/state-outline.ts';
 import { outlineOfState } from '../persistence/state-sample.ts';
 import type { StoreAdapter } from '../persistence/store-adapter.ts';
 import { stateVersionOf } from './state-version.ts';
@@ -184,7 +190,8 @@ export class TypeRecord {
       try {
         await retry(() => this.#tryWrite(), {
           runtime,
-          shouldRetry: (error, failures) => isActorError(error, 'ACTOR_LEASE_LOST') && failures < writeAttemptsMax,
+          shouldRetry: (error, failures) =>
+            isActorError(error, 'ACTOR_LEASE_LOST') && failures < writeAttemptsMax,
           delayMs: (failures) => withJitter(backoffMs(writeBackoff, failures), runtime.random(), 1),
         });
       } catch (error) {

@@ -119,10 +119,7 @@ export class BacklogGuard {
  * Reads a backlog that has reached `backlogMax`, and finds its failing senders. It may miss a message that is written
  * meanwhile, which only makes the count too low.
  */
-async function surveyBacklog(
-  queue: Pick<StateQueue, 'read'>,
-  receiver: string,
-): Promise<BacklogSurvey> {
+async function surveyBacklog(queue: Pick<StateQueue, 'read'>, receiver: string): Promise<BacklogSurvey> {
   const failingSenders = new Set<string>();
   let [after, otherCount] = [0, 0];
   for (let pages = 0; pages < surveyPagesMax; pages += 1) {

@@ -274,7 +274,6 @@ export interface ScanShare {
   readonly isMine: (part: number) => boolean;
 }
 
-
 const scanPartOfPosition = (position: string, { count }: ScanShare): number =>
   Math.floor((Number.parseInt(position.slice(0, 8) || '0', 16) * count) / positionPrefixRange);
 

@@ -173,7 +173,6 @@ const isShardList = (key: string): boolean => kindOfKey(key) === undefined;
 
 const entityTypeOf = (key: string): string => kindOfKey(key) ?? key.replace(/:(\d+(:\w+)?|shards)$/, '');
 
-
 /** Remembers when the store has last failed each key, so that the expiry of a workflow run can wait for its callers. */
 class KeyFailures {
   readonly #runtime: Runtime;

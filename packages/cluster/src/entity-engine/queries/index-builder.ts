@@ -5,14 +5,27 @@
 
 import { isActorError } from '@actor/core';
 import { workObservers } from '@actor/core/internal';
-import { backoffMs, type IndexRow, isRowStamp, pause, type StateIndex, type StoredState } from '@actor/core/plugin';
+import {
+  backoffMs,
+  type IndexRow,
+  isRowStamp,
+  pause,
+  type StateIndex,
+  type StoredState,
+} from '@actor/core/plugin';
 import { outsideAsyncContext } from '../../primitives/async-context.ts';
 import { pauseAfterStep } from './build-pause.ts';
 import { idOf } from '../../primitives/state-key.ts';
 import { fitsRowSizeLimit, isSameValue, type IndexDefinition } from '../indexes/index-definition.ts';
 import { checksumOf, stateVersionsInStamps, versionOfStamp, withoutStamps } from '../indexes/row-stamp.ts';
 import { nextSortKey } from '../indexes/sort-keys.ts';
-import { staleRowsMax, isUnindexable, type ComputedRow, type StoredRows, unindexedEntitiesMax } from './stored-rows.ts';
+import {
+  staleRowsMax,
+  isUnindexable,
+  type ComputedRow,
+  type StoredRows,
+  unindexedEntitiesMax,
+} from './stored-rows.ts';
 import type { TypeContext } from '../context/type-context.ts';
 
 export interface IndexBuilderOptions extends TypeContext {
@@ -270,7 +283,6 @@ function mergeRows(theirs: IndexRow, ours: IndexRow, index: IndexDefinition): In
   const both = { ...ours, fields, places: { ...theirs.places, ...ours.places } };
   return fitsRowSizeLimit(both.fields) && Object.keys(both.places).length <= mergedSortKeysMax ? both : ours;
 }
-
 
 /**
  * Detects competing index builds. During a deployment, two application versions may compute different values for an

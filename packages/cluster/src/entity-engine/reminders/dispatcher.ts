@@ -5,7 +5,13 @@ import { isStoreFull, workObservers } from '@actor/core/internal';
 import { backoffMs, pause, Semaphore, storageError } from '@actor/core/plugin';
 import type { Alarm } from './alarm.ts';
 import type { Calendar } from './calendar.ts';
-import { hasFailed, heldUpOccurrencesMax, scheduleAfterFailure, scheduleAfterSuccess, type ScheduleState } from './schedule-state.ts';
+import {
+  hasFailed,
+  heldUpOccurrencesMax,
+  scheduleAfterFailure,
+  scheduleAfterSuccess,
+  type ScheduleState,
+} from './schedule-state.ts';
 import { Delivery } from './delivery.ts';
 import { expiryReminder, type StoredReminder, occurrenceKeyOf } from './reminder.ts';
 import type { ReminderStores } from './reminder-stores.ts';
@@ -404,7 +410,6 @@ function isUndelivered(error: ActorError): boolean {
   return hasThrown(error) ? outcome === 'none' : retryable || code === 'ACTOR_TERMINATED';
 }
 
-
 /**
  * Limits the concurrent reminder deliveries of one entity type, so that neither retries nor one entity's reminders
  * can take all permits.
@@ -432,7 +437,6 @@ class DeliveryPermits {
     };
   }
 }
-
 
 /**
  * Groups the deletions of entities that expire in quick succession, so that the store can batch their loads and

@@ -5,7 +5,14 @@ import type { Headers, SubjectOption } from '@actor/core';
 import type { KeepOptions, ReminderRequest, SavedReminder, WakeOptions } from '@actor/core/internal';
 import { optionRules as rules, OptionTable, requireText } from '@actor/core/plugin';
 import type { Calendar } from './calendar.ts';
-import { dateMaxMs, initialSchedule, invalidTimeError, readTime, type Recurrence, scheduleAfterSuccess } from './schedule-state.ts';
+import {
+  dateMaxMs,
+  initialSchedule,
+  invalidTimeError,
+  readTime,
+  type Recurrence,
+  scheduleAfterSuccess,
+} from './schedule-state.ts';
 import { type ReminderChange, expiryReminder, type StoredReminder } from './reminder.ts';
 import { requireMessage, toStoredMessage } from './reminder-message.ts';
 import type { TypeContext } from '../context/type-context.ts';
@@ -166,7 +173,6 @@ export class ReminderFactory {
     }
   }
 }
-
 
 /**
  * Converts the argument of `ctx.deleteAt` or `ctx.deleteAfter` to a deadline in milliseconds since 1970. Returns null

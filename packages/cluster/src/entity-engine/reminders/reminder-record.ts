@@ -189,7 +189,10 @@ export class ReminderRecord implements EntityLocation {
   replace(reminders: RemindersByName): Promise<void> {
     const { id } = this;
     // Without the removal, a recurring reminder would keep its old schedule state.
-    const changes = [...reminders].flatMap(([name, set]) => [{ id, name }, { id, name, set }]);
+    const changes = [...reminders].flatMap(([name, set]) => [
+      { id, name },
+      { id, name, set },
+    ]);
     return this.#enqueue(() => this.#writeSeparately(changes));
   }
 
