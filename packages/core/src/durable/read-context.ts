@@ -2,7 +2,7 @@
 
 import { bindOnRead } from '../bound-methods.ts';
 import type { CellContext } from '../cell/cell-context.ts';
-import { createCollectionReader } from '../cell/staging.ts';
+import { createCollectionReader } from './staging.ts';
 import type { Collection, CollectionReader } from '../contract/collection.ts';
 import type { DurableReadContext } from '../contract/durable.ts';
 import type { Messages } from '../contract/protocol.ts';

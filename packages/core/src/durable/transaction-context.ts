@@ -6,7 +6,6 @@ import { requireDuration, shown } from '../argument-checks.ts';
 import { isAsync } from '../cell/behaviour.ts';
 import type { CellContext } from '../cell/cell-context.ts';
 import type { ContextOwner } from '../cell/context-owner.ts';
-import { createCollectionItems, createOutbox, type StagingContext } from '../cell/staging.ts';
 import { isThenable } from '../async/thenable.ts';
 import type { Actor, EveryOptions, SpawnArguments } from '../contract/actor.ts';
 import { everyOptions } from '../contract/call-options.ts';
@@ -29,6 +28,7 @@ import { optionsError } from '../options/issue.ts';
 import type { Timer } from '../runtime/runtime.ts';
 import { captureContext } from '../runtime/system-empty-context.ts';
 import { BaseContext } from './base-context.ts';
+import { createCollectionItems, createOutbox, type StagingContext } from './staging.ts';
 import type { Transaction } from './transaction.ts';
 
 /** The entity in which a transaction runs. */
@@ -233,11 +233,9 @@ export class TransactionContext
     return {
       cell,
       headers: this.headers,
-      unwrap: withoutDrafts,
-      forReading: () => cell.stager,
-      stage(body) {
+      stagerForChange() {
         transaction.requireRunning();
-        return body(cell.stager);
+        return cell.stager;
       },
     };
   }

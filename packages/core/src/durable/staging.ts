@@ -2,6 +2,7 @@
 // changes to the cluster, which stores them with the entity's next write.
 
 import { shown } from '../argument-checks.ts';
+import type { ContextOwner } from '../cell/context-owner.ts';
 import { collectionRangeOptions, outboxOptions, outboxStartOptions } from '../contract/call-options.ts';
 import { interceptedError, invalidPayloadError } from '../contract/caller-errors.ts';
 import {
@@ -19,22 +20,18 @@ import type { Recipient } from '../contract/recipient.ts';
 import { canRefuse } from '../contract/refusal.ts';
 import { conform } from '../contract/standard-schema.ts';
 import { formatStoredName, messageVersionOf, storedNameOf } from '../contract/stored-name.ts';
+import { withoutDrafts } from '../draft/plain-copy.ts';
 import { type ActorError, configError } from '../errors.ts';
 import type { ChangeStager } from '../kernel/tenure.ts';
 import { upgradeHint } from '../options/upgrade-steps.ts';
 import { InterceptedRecipient } from '../ref/intercepted-recipient.ts';
-import type { ContextOwner } from './context-owner.ts';
 
 /** The context through which changes are staged. */
 export interface StagingContext {
-  readonly cell: ContextOwner;
+  readonly cell: ContextOwner & { readonly stager: ChangeStager };
   readonly headers: Headers | undefined;
-  /** Returns the entity's stager for a read. It throws if the context is stale or the entity has no store. */
-  readonly forReading: () => ChangeStager;
-  /** Calls `body` with the entity's stager. */
-  readonly stage: <T>(body: (stager: ChangeStager) => T) => T;
-  /** Converts a payload or an item that may contain parts of a draft to ordinary data. */
-  readonly unwrap?: (<T>(value: T) => T) | undefined;
+  /** Returns the entity's stager. It throws once the handler has ended. */
+  readonly stagerForChange: () => ChangeStager;
 }
 
 type SendOptions = OutboxStartOptions<string, string>;
@@ -48,70 +45,69 @@ const cancelMethod = defineProtocol('workflow', { 'workflow-cancel': ask() }).me
 export function createOutbox(context: StagingContext, protocol: Protocol, id: string): object {
   const sender =
     (method: Method): OutboxSendFunction =>
-    (given, options) =>
-      context.stage((stager) => {
-        const payload = context.unwrap?.(given) ?? given;
-        const address = `entity://${protocol.name}/${id}`;
-        const isStart = method.kind === 'ask';
-        const read: SendOptions = (isStart ? outboxStartOptions : outboxOptions).read(options);
-        const { onFailure, onEnd, subject, label } = read;
-        const own = context.cell.protocol;
-        if (onFailure !== undefined) requireOwnTell(own, 'onFailure', onFailure);
-        else if (!isStart && canRefuse(protocol, method.name)) throw onFailureMissingError(protocol, method);
-        if (onEnd !== undefined) requireOwnTell(own, 'onEnd', onEnd);
-        const start = isStart
-          ? startContent({ subject, label, onEnd: onEnd && storedNameOf(own, onEnd) })
-          : undefined;
-        const why = method.payload && conform(method.payload, payload).why;
-        if (why !== undefined) throw invalidPayloadError(address, method, why);
-        const headers = interceptedHeaders(context, address, method, payload);
-        const version = messageVersionOf(protocol, method.name);
-        const content = {
-          name: start?.name ?? formatStoredName({ name: method.name, version }),
-          startOptions: start?.startOptions,
-          subject: isStart ? undefined : subject,
-          payload,
-          headers,
-          onFailure: onFailure && formatStoredName({ name: onFailure, failedName: method.name, version }),
-        };
-        if (read.ignoreBacklog === true) stager.sendBeyondLimit(protocol.name, id, content, protocol);
-        else stager.send(protocol.name, id, content, protocol);
-      });
+    (given, options) => {
+      const stager = context.stagerForChange();
+      const payload = withoutDrafts(given);
+      const address = `entity://${protocol.name}/${id}`;
+      const isStart = method.kind === 'ask';
+      const read: SendOptions = (isStart ? outboxStartOptions : outboxOptions).read(options);
+      const { onFailure, onEnd, subject, label } = read;
+      const own = context.cell.protocol;
+      if (onFailure !== undefined) requireOwnTell(own, 'onFailure', onFailure);
+      else if (!isStart && canRefuse(protocol, method.name)) throw onFailureMissingError(protocol, method);
+      if (onEnd !== undefined) requireOwnTell(own, 'onEnd', onEnd);
+      const start = isStart
+        ? startContent({ subject, label, onEnd: onEnd && storedNameOf(own, onEnd) })
+        : undefined;
+      const why = method.payload && conform(method.payload, payload).why;
+      if (why !== undefined) throw invalidPayloadError(address, method, why);
+      const headers = interceptedHeaders(context, address, method, payload);
+      const version = messageVersionOf(protocol, method.name);
+      const content = {
+        name: start?.name ?? formatStoredName({ name: method.name, version }),
+        startOptions: start?.startOptions,
+        subject: isStart ? undefined : subject,
+        payload,
+        headers,
+        onFailure: onFailure && formatStoredName({ name: onFailure, failedName: method.name, version }),
+      };
+      if (read.ignoreBacklog === true) stager.sendBeyondLimit(protocol.name, id, content, protocol);
+      else stager.send(protocol.name, id, content, protocol);
+    };
   const tell: Record<string, OutboxSendFunction> = {};
   for (const method of protocol.methods.values())
     if (method.kind === 'tell') tell[method.name] = sender(method);
   const run = protocol.methods.get('run');
   if (run?.kind !== 'ask') return { tell };
-  const cancel = (why?: string): void =>
-    context.stage((stager) => {
-      const address = `entity://${protocol.name}/${id}`;
-      if (why !== undefined && typeof why !== 'string')
-        throw invalidPayloadError(address, cancelMethod, 'the reason must be a string');
-      const payload = { why };
-      const headers = interceptedHeaders(context, address, cancelMethod, payload);
-      stager.send(protocol.name, id, { name: queuedCancelName, payload, headers });
-    });
+  const cancel = (why?: string): void => {
+    const stager = context.stagerForChange();
+    const address = `entity://${protocol.name}/${id}`;
+    if (why !== undefined && typeof why !== 'string')
+      throw invalidPayloadError(address, cancelMethod, 'the reason must be a string');
+    const payload = { why };
+    const headers = interceptedHeaders(context, address, cancelMethod, payload);
+    stager.send(protocol.name, id, { name: queuedCancelName, payload, headers });
+  };
   return { tell, start: sender(run), cancel };
 }
 
 export function createCollectionItems<T>(
-  context: StagingContext,
+  { cell, stagerForChange }: StagingContext,
   declared: Collection<T>,
 ): CollectionItems<T> {
-  const { get, range } = createCollectionReader(context.forReading, declared);
-  const { stage, unwrap } = context;
+  const { get, range } = createCollectionReader(() => cell.stager, declared);
   const inTurn = async <R>(read: Promise<R>): Promise<R> => {
-    context.cell.tenure?.backlog.trackStoreCall(read);
+    cell.tenure?.backlog.trackStoreCall(read);
     const value = await read;
-    await context.cell.kernel.dispatcher.untilResumed();
+    await cell.kernel.dispatcher.untilResumed();
     return value;
   };
   return {
     get: (key) => inTurn(get(key)),
     range: (options) => inTurn(range(options)),
-    append: (value) => stage((stager) => stager.appendItem(declared, unwrap?.(value) ?? value)),
-    put: (key, value) => stage((stager) => stager.putItem(declared, key, unwrap?.(value) ?? value)),
-    delete: (key) => stage((stager) => stager.deleteItem(declared, key)),
+    append: (value) => stagerForChange().appendItem(declared, withoutDrafts(value)),
+    put: (key, value) => stagerForChange().putItem(declared, key, withoutDrafts(value)),
+    delete: (key) => stagerForChange().deleteItem(declared, key),
   };
 }
 
