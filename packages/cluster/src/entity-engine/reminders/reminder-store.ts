@@ -2,6 +2,7 @@
 // reminders is limited only by the store.
 
 import type { DuePage, ShardTally, StateTimes } from '@actor/core/plugin';
+import { idOf } from '../../primitives/state-key.ts';
 import type { EntityLocation, Shard } from '../shards/shard.ts';
 import {
   type RemindersByName,
@@ -127,7 +128,7 @@ export class ReminderStore {
       const { hits, next } = await this.#queryDuePage(after, clockScanPageSize);
       yield hits.flatMap(({ key, ...times }) =>
         needsCheck(times.wake)
-          ? toReminderEntries(this.#idOf(key), decodeReminders(times, this.#index.store))
+          ? toReminderEntries(idOf(key), decodeReminders(times, this.#index.store))
           : [],
       );
       after = next;
@@ -147,7 +148,7 @@ export class ReminderStore {
     const { hits, next } = await this.#queryDuePage(cursor, entitiesPerPageMax);
     return {
       entities: hits.map(({ key, ...times }) => [
-        this.#idOf(key),
+        idOf(key),
         decodeReminders(times, this.#index.store).reminders,
       ]),
       last: next === undefined ? undefined : `${cursorPrefix}${next}`,
@@ -273,10 +274,6 @@ export class ReminderStore {
   #queryDuePage(after: string | undefined, limit: number): Promise<DuePage> {
     const { type, index } = this.#index.store;
     return index.due({ kind: type, shards: [this.shard.number], untilMs: farFutureMs, after, limit });
-  }
-
-  #idOf(key: string): string {
-    return key.slice(this.#index.store.type.length + 1);
   }
 
   async #withRecord<T>(id: string, body: (record: ReminderRecord) => Promise<T>): Promise<T> {

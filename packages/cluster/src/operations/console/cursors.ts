@@ -4,6 +4,7 @@
 
 import { Buffer } from 'node:buffer';
 import { ActorError, type Runtime } from '@actor/core';
+import { setNewest } from '../../primitives/bounded-map.ts';
 
 const cursorsMax = 1_000;
 
@@ -17,8 +18,7 @@ export class CursorTokens {
 
   createToken(cursor: string): string {
     const token = Buffer.from(this.#runtime.randomBytes(12)).toString('base64url');
-    const [oldest = ''] = this.#cursorsByToken.set(token, cursor).keys();
-    if (this.#cursorsByToken.size > cursorsMax) this.#cursorsByToken.delete(oldest);
+    setNewest(this.#cursorsByToken, token, cursor, cursorsMax);
     return token;
   }
 
