@@ -65,8 +65,8 @@ const keyOf = (type: string): string => `${type}:outline`;
 const sampleId = '0';
 /** A write fails if another node writes the same record at the same time. */
 const writeAttemptsMax = 10;
-/** The backoff must grow beyond a whole attempt on a slow store, or the nodes would keep failing each other's writes. */
-const writeBackoff = { minMs: 250, maxMs: 5_000 };
+const writeRetryMinMs = 100;
+const writeRetryMaxMs = 5_000;
 const afresh = 'In development, you can instead start afresh: stop the application, and delete its data.';
 
 export class TypeRecord {
@@ -188,12 +188,7 @@ export class TypeRecord {
     return (this.#write ??= outsideAsyncContext(runtime, async () => {
       if (this.#isStored) return;
       try {
-        await retry(() => this.#tryWrite(), {
-          runtime,
-          shouldRetry: (error, failures) =>
-            isActorError(error, 'ACTOR_LEASE_LOST') && failures < writeAttemptsMax,
-          delayMs: (failures) => withJitter(backoffMs(writeBackoff, failures), runtime.random(), 1),
-        });
+        await this.#writeWithRetries();
       } catch (error) {
         if (error === this.#refusal) this.#withdraw();
         if (!isActorError(error, 'ACTOR_STORAGE_FULL')) throw error;
@@ -202,6 +197,25 @@ export class TypeRecord {
       }
       this.#isStored = true;
     }).finally(() => (this.#write = undefined)));
+  }
+
+  #writeWithRetries(): Promise<void> {
+    const { runtime } = this.#options;
+    let startMs = 0;
+    const attempt = (): Promise<void> => {
+      startMs = runtime.monotonicMs();
+      return this.#tryWrite();
+    };
+    return retry(attempt, {
+      runtime,
+      shouldRetry: (error, failures) =>
+        isActorError(error, 'ACTOR_LEASE_LOST') && failures < writeAttemptsMax,
+      delayMs: (failures) => {
+        // The backoff must leave time for a whole attempt of another node, or each would keep failing the other's.
+        const minMs = Math.max(writeRetryMinMs, 2 * (runtime.monotonicMs() - startMs));
+        return withJitter(backoffMs({ minMs, maxMs: writeRetryMaxMs }, failures), runtime.random(), 1);
+      },
+    });
   }
 
   #withdraw(): void {
