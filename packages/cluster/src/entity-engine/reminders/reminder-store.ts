@@ -127,9 +127,7 @@ export class ReminderStore {
     do {
       const { hits, next } = await this.#queryDuePage(after, clockScanPageSize);
       yield hits.flatMap(({ key, ...times }) =>
-        needsCheck(times.wake)
-          ? toReminderEntries(idOf(key), decodeReminders(times, this.#index.store))
-          : [],
+        needsCheck(times.wake) ? toReminderEntries(idOf(key), decodeReminders(times, this.#index.store)) : [],
       );
       after = next;
     } while (after !== undefined);
