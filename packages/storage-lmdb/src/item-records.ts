@@ -2,12 +2,11 @@
 // name. Replacing or deleting an item doesn't read its value, so both also work for a corrupt item.
 
 import {
-  type Item,
   type ItemChange,
-  type ItemPage,
-  type ItemPageOptions,
   type ItemRange,
   storageCorrupt,
+  type TableReader,
+  takePage,
 } from '@actor/core/plugin';
 
 import type { KeyRange, RecordReader } from './record-file.ts';
@@ -22,28 +21,23 @@ export const itemKeyRange = ({ from, to }: ItemRange): KeyRange => ({
   before: itemKey(to),
 });
 
-/** Returns an item's value as of the last commit, or undefined if there is no such item. */
-export function readItem(file: RecordReader, name: Uint8Array): Uint8Array | undefined {
-  const key = itemKey(name);
-  const record = file.get(key);
-  return record && decodeValue(key, record);
-}
-
-/** Returns a page of items as of the last commit. It reads at most one record more than it returns. */
-export function readItemPage(
-  file: RecordReader,
-  range: ItemRange,
-  { limit, maxBytes, reverse = false }: ItemPageOptions,
-): ItemPage {
-  const items: Item[] = [];
-  let bytes = 0;
-  for (const { key, value } of file.range(itemKeyRange(range), reverse)) {
-    bytes += dataBytesOf(value);
-    if (items.length >= limit || (items.length > 0 && bytes > maxBytes)) return { items, hasMore: true };
-    items.push({ name: new Uint8Array(key.subarray(1)), value: decodeValue(key, value) });
-  }
-  return { items, hasMore: false };
-}
+/** Returns the reads of the items as of the last commit. */
+export const itemReads = (file: RecordReader): TableReader['items'] => ({
+  get: (names) =>
+    names.map(itemKey).map((key) => {
+      const record = file.get(key);
+      return record && decodeValue(key, record);
+    }),
+  range(range, options) {
+    const records = file.range(itemKeyRange(range), options.reverse);
+    const { page, hasMore } = takePage(records, options, ({ value }) => dataBytesOf(value));
+    const items = page.map(({ key, value }) => ({
+      name: new Uint8Array(key.subarray(1)),
+      value: decodeValue(key, value),
+    }));
+    return { items, hasMore };
+  },
+});
 
 export function putOrRemoveItem(batch: WriteBatch, { name, value }: ItemChange): void {
   const key = itemKey(name);
@@ -57,13 +51,9 @@ export function putOrRemoveItem(batch: WriteBatch, { name, value }: ItemChange):
  * is cleared only once no entity can write to it.
  */
 export function clearItems(file: RecordReader, batch: WriteBatch, range: KeyRange, limit: number): boolean {
-  let count = 0;
-  for (const key of file.keys(range)) {
-    if (count >= limit) return false;
-    batch.remove(key);
-    count += 1;
-  }
-  return true;
+  const { page, hasMore } = takePage(file.keys(range), { limit });
+  for (const key of page) batch.remove(key);
+  return !hasMore;
 }
 
 function decodeValue(key: Buffer, record: Buffer): Uint8Array {

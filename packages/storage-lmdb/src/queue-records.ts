@@ -18,6 +18,7 @@ import {
   type QueueUpdate,
   SenderFilter,
   storageCorrupt,
+  takePage,
 } from '@actor/core/plugin';
 
 import { withIntactKeys } from './checked-scan.ts';
@@ -62,49 +63,42 @@ const lastSequenceKey = tableKey(tablePrefixes.lastSequence);
 /** The queue of a state file. Its reads see the last commit. */
 export class QueueRecords {
   readonly #file: RecordReader;
+  readonly #isStrict: boolean;
   readonly #cache = new QueueCache();
   readonly #senderFilter = new SenderFilter();
 
-  constructor(file: RecordReader) {
+  /**
+   * @param isStrict - true if `heads` throws for a receiver whose messages can't be read. Otherwise it skips that
+   * receiver, because an error would stop delivery to all others.
+   */
+  constructor(file: RecordReader, isStrict: boolean) {
     this.#file = file;
+    this.#isStrict = isStrict;
   }
 
   /** @throws {@link ActorError} ACTOR_STORAGE_CORRUPT, with the receiver, sequence number and id in `details`. */
   read(receiver: string, options: QueueReadOptions): QueuedMessage[] {
-    if (options.after || options.exceptSenders?.length || options.exceptSequences?.length)
-      return this.#readFromFile(receiver, options).messages;
-    const cached = this.#cache.get(receiver);
-    if (cached !== undefined) return firstPageOf(cached, options);
-    const { messages, isLastPage } = this.#readFromFile(receiver, options);
-    if (isLastPage) this.#cache.fill(receiver, messages);
+    const isFiltered = Boolean(
+      options.after || options.exceptSenders?.length || options.exceptSequences?.length,
+    );
+    const cached = isFiltered ? undefined : this.#cache.get(receiver);
+    if (cached !== undefined)
+      return takePage(cached, options, ({ content }) => content.length).page.map(copyMessage);
+    const prefix = receiverKeyPrefix(receiver);
+    const entries = this.#senderFilter.read(receiver, options, (first) => this.#entriesFrom(prefix, first));
+    // A corrupt entry counts as empty, so that the read reports it unless the page ends before it.
+    const { page, hasMore } = takePage(entries, options, ({ entry }) => entry?.contentBytes ?? 0);
+    const messages = page.map((found) => this.#readMessage(receiver, found));
+    if (!isFiltered && !hasMore) this.#cache.fill(receiver, messages);
     return messages;
   }
 
-  #readFromFile(
-    receiver: string,
-    options: QueueReadOptions,
-  ): { readonly messages: QueuedMessage[]; readonly isLastPage: boolean } {
-    const { limit, maxBytes, after = 0 } = options;
-    const exceptSequences = new Set(options.exceptSequences);
-    const prefix = receiverKeyPrefix(receiver);
-    const entries = options.exceptSenders?.length
-      ? this.#senderFilter.read(receiver, options, (sequence) => this.#entriesFrom(prefix, sequence))
-      : this.#entriesFrom(prefix, after + 1);
-    const messages: QueuedMessage[] = [];
-    let bytes = 0;
-    for (const { sequence, id, key, entry } of entries) {
-      if (exceptSequences.has(sequence)) continue;
-      if (entry === undefined) throw corruptMessageError(receiver, { sequence, id });
-      const { sender, sentMs, attempts, dueMs, contentBytes } = entry;
-      bytes += contentBytes;
-      if (messages.length > 0 && bytes > maxBytes) return { messages, isLastPage: false };
-      const body = this.#readBody(key);
-      if (body === undefined) throw corruptMessageError(receiver, { sequence, id });
-      const content = body.subarray(body.length - contentBytes);
-      messages.push({ sequence, id, receiver, sender, sentMs, attempts, dueMs, content });
-      if (messages.length >= limit) return { messages, isLastPage: false };
-    }
-    return { messages, isLastPage: true };
+  #readMessage(receiver: string, { sequence, id, key, entry }: FoundEntry): QueuedMessage {
+    const body = entry && this.#readBody(key);
+    if (entry === undefined || body === undefined) throw corruptMessageError(receiver, { sequence, id });
+    const { sender, sentMs, attempts, dueMs, contentBytes } = entry;
+    const content = body.subarray(body.length - contentBytes);
+    return { sequence, id, receiver, sender, sentMs, attempts, dueMs, content };
   }
 
   *#entriesFrom(prefix: Buffer, first: number): Iterable<FoundEntry> {
@@ -116,11 +110,7 @@ export class QueueRecords {
     }
   }
 
-  /**
-   * Lists receivers. Unless `isStrict` is set, it skips those whose messages can't be read, because an error would stop
-   * delivery to all others.
-   */
-  heads(after: string, limit: number, options?: QueueHeadsOptions, isStrict = false): QueueHead[] {
+  heads(after: string, limit: number, options?: QueueHeadsOptions): QueueHead[] {
     const digits = after.slice(0, queuePositionHexLength).padEnd(queuePositionHexLength, '0');
     const start = tableKey(tablePrefixes.messageEntries, Buffer.from(digits, 'hex'));
     // Receivers are listed in the order of their hashes, starting after the cursor `after`. If the cursor is
@@ -129,12 +119,12 @@ export class QueueRecords {
     let from = after.length < queuePositionHexLength ? start : prefixRange(start).before;
     const heads: QueueHead[] = [];
     while (heads.length < limit) {
-      const key = isStrict ? this.#firstIntactKeyFrom(from) : this.#file.firstKeyFrom(from);
+      const key = this.#isStrict ? this.#firstIntactKeyFrom(from) : this.#file.firstKeyFrom(from);
       if (key?.[0] !== tablePrefixes.messageEntries) break;
       const range = prefixRange(key.subarray(0, sequenceOffset));
       const head = undefinedIfCorrupt(() => this.#headOf(range, options));
       if (head !== undefined) heads.push(head);
-      else if (isStrict) throw storageCorrupt("a receiver's messages can't be read");
+      else if (this.#isStrict) throw storageCorrupt("a receiver's messages can't be read");
       from = range.before;
     }
     return heads;
@@ -229,21 +219,6 @@ export class QueueRecords {
       highest = Math.max(highest, parseMessageRef(key).sequence);
     return highest;
   }
-}
-
-/** Returns copies of the first messages, within the limits of a page. */
-function firstPageOf(
-  messages: readonly QueuedMessage[],
-  { limit, maxBytes }: QueueReadOptions,
-): QueuedMessage[] {
-  const page: QueuedMessage[] = [];
-  let bytes = 0;
-  for (const message of messages) {
-    bytes += message.content.length;
-    if (page.length >= limit || (page.length > 0 && bytes > maxBytes)) break;
-    page.push(copyMessage(message));
-  }
-  return page;
 }
 
 /** Returns the prefix of the keys of a receiver's entries. */

@@ -3,7 +3,7 @@
 // proportion to the number of entities of that type. The scans see only committed data. That is enough,
 // because no change to a corrupt entity can be pending.
 
-import { decodeTimes, type ShardTally } from '@actor/core/plugin';
+import { decodeTimes, type IndexedKey, type ShardTally } from '@actor/core/plugin';
 
 import type { WriteBatch } from './write-batch.ts';
 import type { RecordReader } from './record-file.ts';
@@ -14,9 +14,8 @@ import {
   prefixRange,
   stateKey,
   tablePrefixes,
-  shortHashOf,
+  kindTagOf,
 } from './state-keys.ts';
-import type { EntityKey } from './state-indexes.ts';
 
 /** The offset of the entity key's hash within a key of the reminder index. */
 const reminderKeyDigestOffset = 23;
@@ -36,8 +35,8 @@ export function removeRecords(file: RecordReader, batch: WriteBatch, digest: Buf
 }
 
 /** Removes an entity from the list of its type's keys and from all secondary indexes. */
-export function removeFromIndexes(file: RecordReader, batch: WriteBatch, { kind, id }: EntityKey): void {
-  const groups = tableKey(tablePrefixes.groups, shortHashOf(kind));
+export function removeFromIndexes(file: RecordReader, batch: WriteBatch, { kind, id }: IndexedKey): void {
+  const groups = tableKey(tablePrefixes.groups, kindTagOf(kind));
   const name = Buffer.from(id);
   for (const groupKey of Array.from(file.range(prefixRange(groups)), ({ key }) => Buffer.from(key))) {
     const tag = groupKey.subarray(groups.length);
@@ -61,7 +60,7 @@ export function removeFromIndexes(file: RecordReader, batch: WriteBatch, { kind,
 export function removeFromReminderIndex(
   file: RecordReader,
   batch: WriteBatch,
-  { kind }: EntityKey,
+  { kind }: IndexedKey,
   digest: Buffer,
 ): void {
   const wakeKey = findReminderIndexKey(file, kind, digest);
@@ -80,7 +79,6 @@ export function removeFromReminderIndex(
   }
   batch.putJson(tallyKey, {
     ...tally,
-
     keys: tally.keys - 1,
     count: Math.max(0, tally.count - count),
     failed: Math.max(0, tally.failed - failed),
@@ -88,7 +86,7 @@ export function removeFromReminderIndex(
 }
 
 function findReminderIndexKey(file: RecordReader, kind: string, digest: Buffer): Buffer | undefined {
-  for (const { key } of file.range(prefixRange(tableKey(tablePrefixes.wakes, shortHashOf(kind)))))
+  for (const { key } of file.range(prefixRange(tableKey(tablePrefixes.wakes, kindTagOf(kind)))))
     if (digest.equals(key.subarray(reminderKeyDigestOffset))) return Buffer.from(key);
   return undefined;
 }

@@ -1,16 +1,11 @@
 // The key layout of the state file, with sizes in bytes. This is a stored format: format 1 has the first four lines, format 2 those up to prefix 8, and format 3 those up to 12.
-// Names are hashed to bound the key length. A group is the set of keys of one entity type (kind) whose rows have the same field and index names.
 //
 //   0                                           the identity record: cluster name and format
 //   1 | slot 4                                  the digest of the empty key that is evicted when the slot is reused
 //   2 | digest 32 | 0                           a state's metadata
 //   2 | digest 32 | version 8                   a value or an event
 //   2 | digest 32 | -1, and -2                  a state's index row, and its reminders
-//   3 | kind 12 | group 12                      a group's field and index names, and its size
-//   4 | group 12 | id                           a key of the group. An entity type's tombstones form a group without a record
-//   5 | group 12 | list 12 | place              an index entry: the id with this sort key
-//   6 | kind 12 | shard 2                       a shard's reminder tally
-//   7 | kind 12 | shard 2 | dueMs 8 | digest 32 a wake-up: the id that is due at that time
+//   3 to 7 | key                                an entry of the index, whose keys are in core's `catalog-tables.ts`
 //   8                                           present once every key is known; a file without it is scanned
 //   9 | position 32 | sequence 8 | id           a queued message's entry, under the hash of its receiver
 //  10 | position 32 | sequence 8 | id           a queued message's body
@@ -54,11 +49,8 @@ export const reservedVersionNumbers = { mark: 0, row: -1, times: -2 } as const;
  */
 export const digestOf = (key: string): Buffer => hash('sha256', Buffer.from(key, 'utf16le'), 'buffer');
 
-/**
- * Returns a 12-byte hash of a name, such as that of an entity type or an index. A short hash is enough
- * because an application has few such names.
- */
-export const shortHashOf = (name: string): Buffer => digestOf(name).subarray(0, 12);
+/** Returns the tag of an entity type in the keys of the index. */
+export const kindTagOf = (kind: string): Buffer => digestOf(kind).subarray(0, 12);
 
 export function stateKey(digest: Buffer, version: number): Buffer {
   const key = Buffer.allocUnsafe(41);

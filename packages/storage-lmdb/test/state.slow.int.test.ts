@@ -22,7 +22,7 @@ import { localEvictionRing } from '../src/eviction-ring.ts';
 import { jsonMetadata } from '../src/key-metadata.ts';
 import { LmdbFile } from '../src/lmdb-file.ts';
 import { digestOf } from '../src/state-keys.ts';
-import { type StateChange, StateRecords } from '../src/state-records.ts';
+import { type RecordsChange, StateRecords } from '../src/state-records.ts';
 
 const context = { runtime: systemRuntime(), files: systemFiles(), clusterName: 'test' };
 
@@ -180,7 +180,7 @@ test('the store evicts the metadata of empty entities to make room, but never of
     evictionRing: localEvictionRing(10),
     metadataFormat: jsonMetadata,
   });
-  type Change = readonly [at: number, StateChange];
+  type Change = readonly [at: number, RecordsChange];
   const subject = (at: number) => ({ key: `k/${at}`, digest: digestOf(`k/${at}`) });
   const change = async (...changes: readonly Change[]): Promise<readonly unknown[]> => {
     const draft = new WriteBatch(file);

@@ -15,6 +15,17 @@ export interface Listing {
   readonly times: string | undefined;
 }
 
+/** The stored state of a key, with its owner. */
+export interface OwnedState extends Omit<StoredState, 'row' | 'times'> {
+  /** The epoch that last loaded the key, or 0 if it is unknown. */
+  readonly owner: number;
+  /**
+   * The original key, the index row and the reminder record. It is undefined if the table knows only the hash
+   * of the key.
+   */
+  readonly listing?: Listing | undefined;
+}
+
 /** The encoded form of `RowOptions`. */
 export interface ListingChange {
   /**
@@ -40,10 +51,13 @@ export function listingChangeOf({ row, times }: RowOptions = {}): ListingChange 
   return { row: typeof row === 'object' ? encodeRow(row) : row, times: times && encodeTimes(times) };
 }
 
-/** Decodes the stored index row and reminder record of a key into the form that `load` returns. */
-export function rowAndTimesOf(listing: Listing | undefined): Pick<StoredState, 'row' | 'times'> {
+/** Converts a state to the form that `load` returns. Its value and events are not copied. @experimental */
+export function toStoredState({ fence, value, events, listing }: OwnedState): StoredState {
   const { row = '', times } = listing ?? {};
   return {
+    fence,
+    value,
+    events,
     ...(row !== '' && { row: decodeRow(fromLatin1(row)) }),
     ...(times !== undefined && { times: decodeTimes(fromLatin1(times)) }),
   };
@@ -61,14 +75,9 @@ export const withoutName = (listing: Listing | undefined): Listing | undefined =
   listing?.times === undefined ? undefined : { name: '', row: undefined, times: listing.times };
 
 /** Returns the index data of a key after a change. Returns the same object if nothing changes. */
-export function applyListingChange(
-  before: Listing | undefined,
-  change: ListingChange | undefined,
-): Listing | undefined {
-  const listing = ensureListing(before, change?.name);
-  if (listing === undefined) return undefined;
-  const row = applyRowChange(listing.row, change?.row);
-  const times = change?.times === undefined ? listing.times : toLatin1(change.times);
+export function applyListingChange(listing: Listing, change: ListingChange): Listing {
+  const row = applyRowChange(listing.row, change.row);
+  const times = change.times === undefined ? listing.times : toLatin1(change.times);
   return row === listing.row && times === listing.times ? listing : { name: listing.name, row, times };
 }
 

@@ -2,6 +2,8 @@
 // inserts messages, the receiver reads them, and its fenced write deletes them. `stateQueueSuite` in
 // `@actor/core/testkit` tests an implementation.
 
+import { digestOf } from '../runtime/system-digest.ts';
+
 /** A message to insert into a queue. */
 export interface NewMessage {
   /** A random id that is unique across all stores: at most 32 ASCII letters, digits, "-" and "_". */
@@ -66,6 +68,12 @@ export interface QueueHead extends Pick<QueuedMessage, 'receiver' | 'id' | 'sent
   /** The highest sequence number of the messages. A store that applies {@link QueueHeadsOptions.countMax} must set it. */
   readonly newestSequence?: number | undefined;
 }
+
+/**
+ * Returns a receiver's position in a queue: a SHA-256 hash as 64 lower-case hexadecimal digits. Nodes can therefore
+ * divide a scan of the queue evenly between them. This is a stored format.
+ */
+export const queuePosition = (receiver: string): string => digestOf(receiver, 'hex');
 
 /** The options of {@link StateQueue.heads}. A store may ignore them. */
 export interface QueueHeadsOptions {

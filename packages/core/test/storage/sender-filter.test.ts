@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest';
 import { QueueTable } from '../../src/storage/memory/queue-table.ts';
-import { SenderFilter } from '../../src/storage/sender-filter.ts';
+import { SenderFilter } from '../../src/storage/records/sender-filter.ts';
 import { SnapshotMap } from '../../src/storage/memory/snapshot-map.ts';
 import { RandomStream } from '../../src/testkit/index.ts';
 import { createWriteChanges, newMessage } from '../../src/testkit/suites/state-changes-harness.ts';

@@ -1,5 +1,11 @@
 import { describe, expect, test, vi } from 'vitest';
-import { type OwnedState, type StateLimits, StateTable } from '../../src/plugin/index.ts';
+import {
+  type Fence,
+  type OwnedState,
+  type StateLimits,
+  StateTable,
+  type StateWrite,
+} from '../../src/plugin/index.ts';
 import { RandomStream } from '../../src/testkit/index.ts';
 
 const limits: StateLimits = { valueMaxBytes: 1_000, totalMaxBytes: 1_000_000 };
@@ -13,11 +19,17 @@ const contentOf = (entries: Iterable<readonly [string, OwnedState]>): readonly s
     return `${key}: ${owner} ${fence.epoch}/${fence.version} ${parts.join(' ')}`;
   });
 
+const claim = (table: StateTable, key: string, epoch: number): boolean =>
+  table.change(key, { kind: 'claim', epoch }, limits) === undefined;
+
+const applyWrite = (table: StateTable, key: string, write: StateWrite, fence: Fence, within: StateLimits) =>
+  table.change(key, { kind: 'write', write, fence }, within);
+
 function save(table: StateTable, key: string, version: number, length: number): void {
-  if (version === 1) table.claim(key, 1);
+  if (version === 1) claim(table, key, 1);
   const write = { kind: 'save', bytes: new Uint8Array(length) } as const;
   const roomy = { ...limits, totalMaxBytes: 1e9 };
-  table.write(key, write, { epoch: 1, version }, roomy);
+  applyWrite(table, key, write, { epoch: 1, version }, roomy);
 }
 
 const buffersOf = (table: StateTable): ReadonlySet<ArrayBufferLike> =>
@@ -27,11 +39,17 @@ const buffersOf = (table: StateTable): ReadonlySet<ArrayBufferLike> =>
 function change(table: StateTable, random: RandomStream, step: number): string | undefined {
   const key = `key ${random.below(50)}`;
   const epoch = Math.max(1, table.read(key).owner);
-  if (random.chance(0.3)) return String(table.claim(key, epoch + random.below(3) - 1));
+  if (random.chance(0.3)) return String(claim(table, key, epoch + random.below(3) - 1));
   const version = table.read(key).fence.version + (random.chance(0.9) ? 1 : random.below(3));
   const data = bytes(`${step}`.repeat(1 + random.below(20)));
   const kind = (['save', 'append', 'delete'] as const)[random.below(3)] ?? 'delete';
-  return table.write(key, { kind, bytes: data }, { epoch, version }, { ...limits, totalMaxBytes: 5_000 });
+  return applyWrite(
+    table,
+    key,
+    { kind, bytes: data },
+    { epoch, version },
+    { ...limits, totalMaxBytes: 5_000 },
+  );
 }
 
 describe('StateTable', () => {
@@ -54,10 +72,10 @@ describe('StateTable', () => {
 
   test('writes during a state table snapshot do not copy any Map', () => {
     const table = new StateTable();
-    for (let at = 0; at < 2_000; at += 1) table.claim(`key ${at}`, 1);
+    for (let at = 0; at < 2_000; at += 1) claim(table, `key ${at}`, 1);
     const entries = table.entries();
     using maps = vi.spyOn(globalThis, 'Map');
-    for (let at = 0; at < 2_000; at += 1) table.claim(`key ${at}`, 2);
+    for (let at = 0; at < 2_000; at += 1) claim(table, `key ${at}`, 2);
     expect(maps.mock.calls).toHaveLength(0);
     expect([...entries].every(([, { owner }]) => owner === 1)).toBe(true);
   });
@@ -105,11 +123,11 @@ describe('StateTable', () => {
 
   test('the state table evicts the oldest keys without data at its limit, and never a key that has data', () => {
     const table = new StateTable();
-    table.claim('held', 1);
-    table.write('held', { kind: 'save', bytes: bytes('x') }, { epoch: 1, version: 1 }, limits);
+    claim(table, 'held', 1);
+    applyWrite(table, 'held', { kind: 'save', bytes: bytes('x') }, { epoch: 1, version: 1 }, limits);
     const count = 12_000;
     const key = (at: number): string => `${'long '.repeat(800)}${at}`;
-    for (let at = 0; at < count; at += 1) table.claim(key(at), 1);
+    for (let at = 0; at < count; at += 1) claim(table, key(at), 1);
     const known = [...table.entries()].length;
     expect(known).toBeGreaterThan(3_000);
     expect(known).toBeLessThan(9_000);
@@ -117,21 +135,22 @@ describe('StateTable', () => {
       1, 0, 1,
     ]);
     const write = { kind: 'save', bytes: bytes('late') } as const;
-    expect(table.write(key(0), write, { epoch: 1, version: 1 }, limits)).toBe('outdated');
+    expect(applyWrite(table, key(0), write, { epoch: 1, version: 1 }, limits)).toBe('outdated');
   });
 
   test('the state table does not evict a very long key between its claim and its first write', () => {
     const table = new StateTable();
     const key = 'x'.repeat(100_000);
-    table.claim(key, 1);
-    expect(table.write(key, { kind: 'delete' }, { epoch: 1, version: 1 }, limits)).toBeUndefined();
+    claim(table, key, 1);
+    expect(applyWrite(table, key, { kind: 'delete' }, { epoch: 1, version: 1 }, limits)).toBeUndefined();
   });
 
   test('the state table accepts an event after rejecting one because it was full', () => {
     const table = new StateTable();
-    table.claim('k', 1);
+    claim(table, 'k', 1);
     const append = (event: string, version: number, totalMaxBytes: number): unknown =>
-      table.write(
+      applyWrite(
+        table,
         'k',
         { kind: 'append', bytes: bytes(event) },
         { epoch: 1, version },

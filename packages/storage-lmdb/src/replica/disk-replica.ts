@@ -12,6 +12,7 @@ import {
   snapshotReleased,
   type StateReplica,
   storageError,
+  type TableView,
 } from '@actor/core/plugin';
 
 import { identityKey, type LmdbStorageContext } from '../data-directory.ts';
@@ -21,8 +22,7 @@ import { tableKey, tablePrefixes } from '../state-keys.ts';
 import type { CommittedRecords, RecordChange } from './committed-records.ts';
 import { Overlay } from './overlay.ts';
 import { decodeRecords, encodeRecords } from './record-stream.ts';
-import { createReplicaReads } from './replica-reads.ts';
-import { createReplicaWrites } from './replica-writes.ts';
+import { createReplicaReads, createReplicaWrites } from './replica-table.ts';
 import { VerifiedView } from './verified-view.ts';
 
 export interface DiskReplicaOptions {
@@ -138,10 +138,10 @@ export class DiskReplica implements StateReplica {
     const use = <T>(operation: (open: Overlay['current']) => T): T =>
       this.#unlessFailed(operation, this.#requireOverlay().current);
     const { queue, items, ...reads } = createReplicaReads(use);
-    const { update, clear, ...writes } = createReplicaWrites(use);
+    const { update, clear, change } = createReplicaWrites(use);
     this.#table = {
       ...reads,
-      ...writes,
+      change,
       queue: { ...queue, update },
       items: { ...items, clear },
       get heldBytes() {
@@ -152,7 +152,7 @@ export class DiskReplica implements StateReplica {
     return overlay;
   }
 
-  #openTableView(): ReturnType<ReplicaTable['openView']> {
+  #openTableView(): TableView {
     const overlay = this.#requireOverlay();
     const [base, frozen] = [overlay.base.retain(), overlay.freeze()];
     let isReleased = false;

@@ -7,11 +7,11 @@ import { type NodeId, systemRuntime } from '@actor/core';
 import { systemFiles } from '@actor/core/plugin';
 import {
   assert,
-  catalogReads,
   listingChangeOf,
   type StateReplica,
   type StateSnapshot,
   storageCorrupt,
+  tableReads,
 } from '@actor/core/plugin';
 
 import { lmdbReplica, lmdbStateStore, lmdbStorage } from '../../src/index.ts';
@@ -92,12 +92,10 @@ const replicaFile = {
       for (const number of numbers) {
         const [name, options] = [`k/${number}`, optionsOf(number)];
         const write = { kind: 'save', bytes: valueOf(number) } as const;
-        const [listing, changes] = [
-          { name, ...listingChangeOf(options) },
-          { receiver: name, ...options.changes },
-        ];
-        replica.table?.claim(hashOf(name), 1);
-        const refusal = replica.table?.write(hashOf(name), write, fence, limits, listing, changes);
+        const changes = { receiver: name, ...options.changes };
+        const change = { kind: 'write', write, fence, ...listingChangeOf(options), changes } as const;
+        replica.table?.change(hashOf(name), { kind: 'claim', epoch: 1 }, limits);
+        const refusal = replica.table?.change(hashOf(name), change, limits, name);
         assert(refusal === undefined, 'the write is accepted');
       }
       await replica.commit(Buffer.from('checkpoint'));
@@ -115,20 +113,9 @@ export const fileKinds = {
       withReplica(dir, async ({ table }) => {
         assert(table !== undefined, 'the replica is open');
         const view = table.openView();
-        return exportAll(
-          {
-            index: {
-              ...catalogReads(async (question) => view.catalog.answer(question)),
-              verify: async (after) => view.verify?.(after),
-            },
-            queue: {
-              read: async (...all) => view.queue.read(...all),
-              heads: async (...all) => view.queue.heads(...all),
-            },
-            items: { range: async (...all) => view.items.range(...all) },
-          },
-          (key) => view.read(hashOf(key)),
-        );
+        const reads = tableReads(() => view);
+        const verify = async (after: string | undefined) => view.verify?.(after);
+        return exportAll({ ...reads, index: { ...reads.index, verify } }, (key) => view.read(hashOf(key)));
       }),
   },
   'the export of a state file': {

@@ -1,9 +1,18 @@
 // Executes the decoded commands of the replicated state store on a replica, in memory or on disk.
 
-import type { ListingChange, ReplicaTable, StateWrite, TableChanges } from '@actor/core/plugin';
+import type {
+  ListingChange,
+  ReplicaTable,
+  StateChange,
+  StateLimits,
+  StateWrite,
+  TableChanges,
+} from '@actor/core/plugin';
 import type { QueueCommand } from './queue-codec.ts';
 import type { CommandResult, StateCommand } from './state-codec.ts';
 import { applyPatch } from './value-patch.ts';
+
+const noLimits: StateLimits = { valueMaxBytes: Infinity, totalMaxBytes: Infinity };
 
 export class StateCommandExecutor {
   /** See {@link StateMachine.expandedBytes}. */
@@ -12,22 +21,22 @@ export class StateCommandExecutor {
   execute(
     table: ReplicaTable,
     command: StateCommand,
-    change: ListingChange | undefined,
+    listing: ListingChange | undefined,
     changes: TableChanges | undefined,
   ): CommandResult {
-    const { key } = command;
-    if (command.kind === 'claim') return table.claim(key, command.epoch, change?.name) ? 'taken' : 'outdated';
-    const { kind, fence, limits } = command;
+    const { name, row, times } = listing ?? {};
+    const apply = (change: StateChange, limits: StateLimits): CommandResult =>
+      table.change(command.key, change, limits, name) ?? 'taken';
+    if (command.kind === 'claim') return apply(command, noLimits);
+    const { kind, key, fence, limits } = command;
     if (kind === 'write' || kind === 'patch') {
       const write = kind === 'write' ? command.write : this.#expand(table.read(key).value, command.patch);
-      if (write === undefined) return 'outdated';
-      return table.write(key, write, fence, limits, change, changes) ?? 'taken';
+      return write === undefined
+        ? 'outdated'
+        : apply({ kind: 'write', write, fence, row, times, changes }, limits);
     }
-    const { name, row, times } = change ?? {};
-    if (kind === 'row' && typeof row === 'object')
-      return table.putRow(key, row, fence, limits, name) ?? 'taken';
-    if (kind === 'row' || times === undefined) return 'unknown';
-    return table.putTimes(key, times, fence.epoch, limits, name) ?? 'taken';
+    if (kind === 'row') return typeof row === 'object' ? apply({ kind, row, fence }, limits) : 'unknown';
+    return times === undefined ? 'unknown' : apply({ kind, times, epoch: fence.epoch }, limits);
   }
 
   /** Returns the save that a patch stands for, or undefined if the patch doesn't fit the stored value. */

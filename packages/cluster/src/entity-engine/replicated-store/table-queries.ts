@@ -1,6 +1,13 @@
 // Answers the encoded queries of the replicated state store from this node's replica, in memory or on disk.
 
-import { assert, noState, type ReplicaReader, type ReplicaTable, snapshotReleased } from '@actor/core/plugin';
+import {
+  assert,
+  noState,
+  type ReplicaReader,
+  type ReplicaTable,
+  snapshotReleased,
+  type TableView,
+} from '@actor/core/plugin';
 import { decodeIndexQuery, encodeIndexResult, type IndexQuery, type IndexStatus } from './index-codec.ts';
 import { decodeReadQuery, encodeReadResult } from './queue-codec.ts';
 import { decodeQuery, encodeState } from './state-codec.ts';
@@ -14,7 +21,7 @@ export interface QuerySource {
 export class TableQueries {
   readonly #source: QuerySource;
   /** The views that this node's snapshots read, by id. They are local, and not part of the replicated state. */
-  readonly #views = new Map<string, ReturnType<ReplicaTable['openView']>>();
+  readonly #views = new Map<string, TableView>();
 
   constructor(source: QuerySource) {
     this.#source = source;

@@ -3,10 +3,12 @@
 import type { CapacityUsage } from '../../runtime/capacity.ts';
 import type { StartOptions } from '../../runtime/startable.ts';
 import { digestOf } from '../../runtime/system-digest.ts';
-import { catalogReads } from './state-catalog.ts';
+import type { StateChange } from '../records/state-change.ts';
+import type { TableView } from '../records/state-replica.ts';
+import { tableReads } from '../records/table-reads.ts';
 import type { RowOptions, StateIndex } from '../state-index.ts';
 import type { StateItems } from '../state-items.ts';
-import { listingChangeOf, rowAndTimesOf } from '../state-listing.ts';
+import { listingChangeOf, type OwnedState, toStoredState } from '../state-listing.ts';
 import type { StateQueue } from '../state-queue.ts';
 import { encodeRow } from '../state-row.ts';
 import { encodeTimes } from '../state-times.ts';
@@ -25,8 +27,8 @@ import {
   type StateStoreOptions,
   stateStoreOptions,
 } from '../state-limits.ts';
-import { type OwnedState, StateTable, type TableView } from './state-table.ts';
-import { demandEpoch, type StateRefusal, stateRefused, stateTaken, type StateWrite } from '../state-write.ts';
+import { StateTable } from './state-table.ts';
+import { demandEpoch, stateRefused, stateTaken, type StateWrite } from '../state-write.ts';
 import { snapshotReleased } from '../storage-error.ts';
 import { StorageLife } from '../storage-life.ts';
 import type { ChangeOptions } from '../write-changes.ts';
@@ -61,12 +63,14 @@ function createTable(): StateTable {
   return table;
 }
 
-const copyState = ({ fence, value, events, listing }: OwnedState): StoredState => ({
-  fence,
-  value: value?.slice(),
-  events: events.map((event) => event.slice()),
-  ...rowAndTimesOf(listing),
-});
+const copyState = ({ owner, fence, value, events, listing }: OwnedState): StoredState =>
+  toStoredState({
+    owner,
+    fence,
+    value: value?.slice(),
+    events: events.map((event) => event.slice()),
+    listing,
+  });
 
 /**
  * An in-memory state store. Create one with {@link memoryStateStore}.
@@ -86,27 +90,22 @@ export class MemoryStateStore implements StateStore {
     open: () => Promise.resolve(createTable()),
     close: () => Promise.resolve(),
   });
+  readonly #reads = tableReads(() => this.#lifecycle.store);
 
   readonly index: StateIndex = {
-    ...catalogReads(async (query) => this.#lifecycle.store.catalog.answer(query)),
-    putRow: async (key, row, fence) =>
-      this.#throwIfRejected(this.#lifecycle.store.putRow(digestOf(key), encodeRow(row), fence, this.#limits)),
+    ...this.#reads.index,
+    putRow: async (key, row, fence) => this.#change(key, { kind: 'row', row: encodeRow(row), fence }),
     putTimes: async (key, times, epoch) =>
-      this.#throwIfRejected(
-        this.#lifecycle.store.putTimes(digestOf(key), encodeTimes(times), epoch, this.#limits, key),
-      ),
+      this.#change(key, { kind: 'times', times: encodeTimes(times), epoch }),
   };
 
   readonly queue: StateQueue = {
-    read: async (receiver, options) => this.#lifecycle.store.queue.read(receiver, options),
-    heads: async (after, limit) => this.#lifecycle.store.queue.heads(after, limit),
-    count: async (receiver) => this.#lifecycle.store.queue.count(receiver),
+    ...this.#reads.queue,
     update: async (receiver, updates) => this.#lifecycle.store.queue.update(receiver, updates),
   };
 
   readonly items: StateItems = {
-    get: async (names) => this.#lifecycle.store.items.get(names),
-    range: async (range, options) => this.#lifecycle.store.items.range(range, options),
+    ...this.#reads.items,
     clear: async (range, limit) => this.#lifecycle.store.items.clear(range, limit),
   };
 
@@ -139,7 +138,8 @@ export class MemoryStateStore implements StateStore {
     signal?.throwIfAborted();
     demandEpoch(epoch);
     const digest = digestOf(key);
-    if (!table.claim(digest, epoch)) throw stateTaken(table.read(digest).owner);
+    if (table.change(digest, { kind: 'claim', epoch }, this.#limits) !== undefined)
+      throw stateTaken(table.ownerOf(digest));
     return this.read(key);
   }
 
@@ -157,12 +157,7 @@ export class MemoryStateStore implements StateStore {
     return {
       store: this,
       read: async (key) => copyState(open().read(digestOf(key))),
-      index: catalogReads(async (query) => open().catalog.answer(query)),
-      queue: {
-        read: async (receiver, options) => open().queue.read(receiver, options),
-        heads: async (after, limit) => open().queue.heads(after, limit),
-      },
-      items: { range: async (range, options) => open().items.range(range, options) },
+      ...tableReads(open),
       async release() {
         view?.release();
         view = undefined;
@@ -183,15 +178,16 @@ export class MemoryStateStore implements StateStore {
   }
 
   async #write(key: string, write: StateWrite, fence: Fence, options?: AppendOptions): Promise<void> {
-    const limits = limitsOfWrite(this.#limits, options?.usesReserve);
     const size = write.kind === 'delete' ? 0 : (write.size ?? write.bytes.length);
     if (size > this.#limits.valueMaxBytes) throw stateRefused('too-large', this.#limits, 'none', size);
-    const change = { name: key, ...listingChangeOf(options) };
+    const { row, times } = listingChangeOf(options) ?? {};
     const changes = options?.changes && { receiver: key, ...options.changes };
-    this.#throwIfRejected(this.#lifecycle.store.write(digestOf(key), write, fence, limits, change, changes));
+    this.#change(key, { kind: 'write', write, fence, row, times, changes }, options?.usesReserve);
   }
 
-  #throwIfRejected(refusal: StateRefusal | undefined): void {
+  #change(key: string, change: StateChange, usesReserve?: boolean): void {
+    const limits = limitsOfWrite(this.#limits, usesReserve);
+    const refusal = this.#lifecycle.store.change(digestOf(key), change, limits, key);
     if (refusal !== undefined) throw stateRefused(refusal, this.#limits);
   }
 }

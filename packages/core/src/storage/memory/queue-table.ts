@@ -4,16 +4,17 @@
 // therefore wait in one list per receiver, and are sorted only once they are needed in order or have become too many.
 
 import { packBytes, type PackedBytes, unpackBytes, viewBytes } from './packed-bytes.ts';
-import { queuePosition } from '../queue-position.ts';
-import { SenderFilter } from '../sender-filter.ts';
+import { SenderFilter } from '../records/sender-filter.ts';
+import { takePage } from '../records/table-reads.ts';
 import { SnapshotMap } from './snapshot-map.ts';
-import type {
-  MessageRef,
-  NewMessage,
-  QueuedMessage,
-  QueueHead,
-  QueueReadOptions,
-  QueueUpdate,
+import {
+  type MessageRef,
+  type NewMessage,
+  type QueuedMessage,
+  type QueueHead,
+  queuePosition,
+  type QueueReadOptions,
+  type QueueUpdate,
 } from '../state-queue.ts';
 import type { WriteChanges } from '../write-changes.ts';
 
@@ -66,34 +67,21 @@ export class QueueTable {
   }
 
   read(receiver: string, options: QueueReadOptions): readonly QueuedMessage[] {
-    const { limit, maxBytes, after = 0 } = options;
-    const sequences = options.exceptSequences?.length ? new Set(options.exceptSequences) : undefined;
-    const page: QueuedMessage[] = [];
-    let bytes = 0;
-    for (const entry of this.#entriesExceptSenders(receiver, options)) {
-      if (entry.sequence <= after || sequences?.has(entry.sequence)) continue;
-      bytes += entry.content.length;
-      if (page.length > 0 && bytes > maxBytes) break;
-      if (page.push(toMessage(entry, unpackBytes(entry.content))) >= limit) break;
-    }
-    return page;
+    // The filter looks messages up one by one, which is fast only among the sorted ones.
+    if (options.exceptSenders?.length) this.#sortAll();
+    const entries = this.#senderFilter.read(receiver, options, (first) => this.#entriesFrom(receiver, first));
+    const { page } = takePage(entries, options, ({ content }) => content.length);
+    return page.map((entry) => toMessage(entry, unpackBytes(entry.content)));
   }
 
-  #entriesExceptSenders(receiver: string, options: QueueReadOptions): Iterable<Entry> {
-    if (options.exceptSenders?.length) {
-      this.#sortAll();
-      return this.#senderFilter.read(receiver, options, (from) => this.#sortedThen(receiver, from - 1, []));
+  /** Yields a receiver's messages in order, starting at a sequence number. */
+  *#entriesFrom(receiver: string, first: number): Iterable<Entry> {
+    if (!this.#sorted.isEmpty) {
+      const position = queuePosition(receiver);
+      const [from, to] = [messageSortKey(position, first), position + charAfterHexDigits];
+      for (const { entry } of this.#sorted.range(from, to)) yield entry;
     }
-    const unsorted = this.#unsorted.get(receiver) ?? [];
-    return this.#sorted.isEmpty ? unsorted : this.#sortedThen(receiver, options.after ?? 0, unsorted);
-  }
-
-  /** Yields a receiver's sorted messages whose sequence number is above `after`, and then those of `unsorted`. */
-  *#sortedThen(receiver: string, after: number, unsorted: readonly Entry[]): Iterable<Entry> {
-    const position = queuePosition(receiver);
-    const [from, to] = [messageSortKey(position, after + 1), position + charAfterHexDigits];
-    for (const { entry } of this.#sorted.range(from, to)) yield entry;
-    yield* unsorted;
+    for (const entry of this.#unsorted.get(receiver) ?? []) if (entry.sequence >= first) yield entry;
   }
 
   heads(after: string, limit: number): readonly QueueHead[] {

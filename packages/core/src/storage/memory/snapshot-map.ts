@@ -1,19 +1,16 @@
 // A `SortedList` of entries with string keys.
 
+import { compareKeys, type Keyed, keyOf } from '../records/catalog-tables.ts';
 import { type IsBefore, SortedList } from '../sorted-list.ts';
-
-interface Keyed {
-  readonly key: string;
-}
 
 const before =
   (key: string): IsBefore<Keyed> =>
   (entry) =>
-    entry.key < key;
+    keyOf(entry) < key;
 
 /** A sorted map of immutable entries, which is cheap to copy. Keys compare by UTF-16 code unit. */
-export class SnapshotMap<E extends { readonly key: string }> {
-  #list = new SortedList<E>((a, b) => (a.key < b.key ? -1 : Number(a.key > b.key)));
+export class SnapshotMap<E extends string | { readonly key: string }> {
+  #list = new SortedList<E>((a, b) => compareKeys(keyOf(a), keyOf(b)));
 
   get isEmpty(): boolean {
     return this.#list.size === 0;
@@ -21,12 +18,12 @@ export class SnapshotMap<E extends { readonly key: string }> {
 
   get(key: string): E | undefined {
     const entry = this.#list.first(before(key));
-    return entry?.key === key ? entry : undefined;
+    return entry !== undefined && keyOf(entry) === key ? entry : undefined;
   }
 
   /** Stores an entry, and returns the one that it replaces. */
   set(entry: E): E | undefined {
-    return this.#list.add(entry, before(entry.key));
+    return this.#list.add(entry, before(keyOf(entry)));
   }
 
   /** Removes an entry and returns it. */
@@ -44,7 +41,7 @@ export class SnapshotMap<E extends { readonly key: string }> {
   /** Yields the entries from `from`, inclusive, to `to`, exclusive. The map must not change during the iteration. */
   *range(from: string, to: string, isDescending = false): Iterable<E> {
     for (const entry of this.#list.from(before(isDescending ? to : from), isDescending)) {
-      if (isDescending ? entry.key < from : entry.key >= to) return;
+      if (isDescending ? keyOf(entry) < from : keyOf(entry) >= to) return;
       yield entry;
     }
   }

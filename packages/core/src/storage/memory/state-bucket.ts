@@ -2,14 +2,9 @@
 // a snapshot copies only its own bucket. Each bucket evicts its empty records and compacts its memory.
 
 import { assert } from '../../errors.ts';
+import type { OwnedState } from '../state-listing.ts';
 import { StateMemory } from './state-memory.ts';
-import {
-  absentRecord,
-  type OwnedState,
-  recordSizeBytes,
-  type StateRecord,
-  toOwnedState,
-} from './state-record.ts';
+import { absentRecord, recordSizeBytes, type StateRecord, toOwnedState } from './state-record.ts';
 
 export interface Bucket {
   readonly occupied: Map<string, StateRecord>;

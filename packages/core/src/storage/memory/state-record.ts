@@ -1,23 +1,16 @@
 // The record that a `StateTable` holds for one key: its content after a write, and the bytes that it counts.
 // Replicas must agree on these sizes, because they decide which write is rejected.
 
-import type { StateLimits } from '../state-limits.ts';
-import { fromLatin1, hasPendingReminders, type Listing, listingBytes } from '../state-listing.ts';
-import type { StoredState } from '../state-store.ts';
-import { judgeTimes } from '../state-times.ts';
+import type { RecordParts } from '../records/state-change.ts';
+import {
+  fromLatin1,
+  hasPendingReminders,
+  type Listing,
+  listingBytes,
+  type OwnedState,
+} from '../state-listing.ts';
 import { noState, type StateMark, type StateWrite } from '../state-write.ts';
 import type { StateMemory } from './state-memory.ts';
-
-/** The stored state of a key, with its owner. */
-export interface OwnedState extends StoredState {
-  /** The epoch that last loaded the key, or 0 if it is unknown. */
-  readonly owner: number;
-  /**
-   * The original key, the index row and the reminder record. It is undefined if the table knows only the hash
-   * of the key.
-   */
-  readonly listing?: Listing | undefined;
-}
 
 export interface StateRecord extends StateMark {
   /** The saved value. Like the events, it is allocated from the bucket's memory. */
@@ -54,17 +47,18 @@ export function withOwnerAndListing(
   return { owner, fence, bytes, value, events, eventCount, listing };
 }
 
-export function checkReminderTimesWrite(
-  { listing }: StateRecord,
-  times: Uint8Array,
-  limits: StateLimits,
-): ReturnType<typeof judgeTimes> {
-  return judgeTimes(
-    listing?.times === undefined ? undefined : fromLatin1(listing.times),
-    times,
-    limits.valueMaxBytes,
-  );
-}
+export const isTombstone = (record: StateRecord): boolean => hasContent(record) && record.listing?.row === '';
+
+export const recordParts: RecordParts<StateRecord> = {
+  exists: (record) => record !== absentRecord,
+  isListed: (record) => hasContent(record) && !isTombstone(record),
+  timesOf: ({ listing }) => (listing?.times === undefined ? undefined : fromLatin1(listing.times)),
+  lastWriteOf({ value, events, eventCount }) {
+    const event = events[eventCount - 1];
+    if (event !== undefined) return { kind: 'append', bytes: event };
+    return value === undefined ? { kind: 'delete' } : { kind: 'save', bytes: value };
+  },
+};
 
 export const recordSizeBytes = (key: string, bytes: number, listing: Listing | undefined): number =>
   Math.max(key.length, listing?.name.length ?? 0) + recordOverheadBytes + bytes + listingBytes(listing);
@@ -94,23 +88,6 @@ export function contentAfterWrite(
       return noContent;
   }
 }
-
-/** Returns true if the record's last write had the same content as this one. */
-export function matchesLastWrite({ value, events, eventCount }: StateRecord, write: StateWrite): boolean {
-  switch (write.kind) {
-    case 'save':
-      return eventCount === 0 && value !== undefined && areBytesEqual(value, write.bytes);
-    case 'append': {
-      const event = events[eventCount - 1];
-      return event !== undefined && areBytesEqual(event, write.bytes);
-    }
-    case 'delete':
-      return value === undefined && eventCount === 0;
-  }
-}
-
-const areBytesEqual = (a: Uint8Array, b: Uint8Array): boolean =>
-  a.length === b.length && a.every((byte, at) => byte === b[at]);
 
 /**
  * Converts a record to its public form. A snapshot calls this for every key, so it allocates as little as

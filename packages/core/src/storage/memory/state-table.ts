@@ -1,9 +1,30 @@
 // A deterministic in-memory table of states, on which both the memory store and the replicated store are
-// built. It accepts or rejects each change, and keeps the indexes and the total size in step with the records.
+// built. It stores the changes that the rules in `../records` accept, and keeps the index and the total size in step.
 
 import { assert } from '../../errors.ts';
+import { digestOf } from '../../runtime/system-digest.ts';
+import type { CatalogTables, KeyGroup, TableEntry } from '../records/catalog-tables.ts';
+import { CatalogWriter, type ListedState } from '../records/catalog-writer.ts';
+import { StateCatalog } from '../records/state-catalog.ts';
+import { type FencedWrite, fitsTotalLimit, judgeChange, type StateChange } from '../records/state-change.ts';
+import type { ReplicaTable, TableView } from '../records/state-replica.ts';
+import type { ShardTally } from '../state-index.ts';
+import type { StateLimits } from '../state-limits.ts';
+import {
+  hasPendingReminders,
+  type Listing,
+  applyListingChange,
+  fromLatin1,
+  type OwnedState,
+  ensureListing,
+  toLatin1,
+  withoutName,
+} from '../state-listing.ts';
+import { eventHeadBytes } from '../state-store.ts';
+import { bytesAfter, type StateRefusal } from '../state-write.ts';
 import { growthBoundOf, ItemTable } from './item-table.ts';
 import { QueueTable } from './queue-table.ts';
+import { SnapshotMap } from './snapshot-map.ts';
 import {
   type Bucket,
   bucketCount,
@@ -16,76 +37,48 @@ import {
   freeReplacedContent,
   getRecord,
 } from './state-bucket.ts';
-import { StateCatalog } from './state-catalog.ts';
-import type { StateLimits } from '../state-limits.ts';
 import {
-  hasPendingReminders,
-  type Listing,
-  applyListingChange,
-  type ListingChange,
-  ensureListing,
-  toLatin1,
-  withoutName,
-} from '../state-listing.ts';
-import {
-  absentRecord,
   bytesCountedTowardsLimit,
-  checkReminderTimesWrite,
   contentAfterWrite,
   hasContent,
   hasContentOrReminders,
   hasContentWithoutKeyName,
-  matchesLastWrite,
-  type OwnedState,
+  isTombstone,
+  recordParts,
   recordSizeBytes,
   type StateRecord,
   toOwnedState,
   withOwnerAndListing,
 } from './state-record.ts';
-import { eventHeadBytes, type Fence } from '../state-store.ts';
-import { bytesAfter, judgeWrite, type StateRefusal, type StateWrite } from '../state-write.ts';
-import type { WriteChanges } from '../write-changes.ts';
-
-export type { OwnedState } from './state-record.ts';
-
-/** The messages and items of a write to a {@link StateTable}. */
-export interface TableChanges extends WriteChanges {
-  /**
-   * The original, unhashed key of the entity that writes. The messages in `consume` are deleted from this
-   * entity's queue.
-   */
-  readonly receiver: string;
-}
-
-/** The content of a {@link StateTable} at one moment. @experimental */
-export interface TableView extends Pick<
-  StateTable,
-  'read' | 'ownerOf' | 'catalog' | 'queue' | 'items' | 'unnamed'
-> {
-  /** Lets the table forget the records that have been replaced. The view must not be read afterwards. */
-  release(): void;
-}
 
 /** A deterministic in-memory table of fenced states, for building state stores. */
-export class StateTable {
+export class StateTable implements ReplicaTable {
   readonly #buckets: Bucket[] = Array.from({ length: bucketCount }, createBucket);
   /** For each open {@link TableView}, the records that have been replaced since it was opened. */
   readonly #replacedRecords = new Set<Map<string, StateRecord>>();
   #heldBytes = 0;
   #hashOnlyKeyCount = 0;
   #shouldDropUnusedKeyNames = false;
-  /** The secondary indexes. They cover only the states whose original, unhashed key is known. */
-  readonly catalog: StateCatalog = new StateCatalog();
+  /** The index is derived from the records, so snapshots don't contain it. It lacks the states whose name is unknown. */
+  readonly #catalogTables = {
+    groups: new SnapshotMap<KeyGroup>(),
+    ids: new SnapshotMap<string>(),
+    places: new SnapshotMap<TableEntry<string>>(),
+    tallies: new SnapshotMap<TableEntry<ShardTally>>(),
+    wakes: new SnapshotMap<TableEntry<string>>(),
+    tieBreak: 'id',
+  } as const;
+  readonly #catalogWriter = new CatalogWriter();
+  readonly catalog: StateCatalog = openCatalog(this.#catalogTables, (key) => this.#recordOf(key));
   readonly queue: QueueTable = new QueueTable();
   readonly items: ItemTable = new ItemTable();
   readonly #retainsWrites: boolean;
 
-  /** With `retainsWrites`, the table may keep the array that is passed to `write`, so the caller must not modify it. */
+  /** With `retainsWrites`, the table may keep the array of a write, so the caller must not modify it. */
   constructor(options?: { readonly retainsWrites?: boolean | undefined }) {
     this.#retainsWrites = options?.retainsWrites ?? false;
   }
 
-  /** The bytes that count towards `totalMaxBytes`. */
   get heldBytes(): number {
     return this.#heldBytes + this.queue.heldBytes + this.items.heldBytes;
   }
@@ -120,119 +113,72 @@ export class StateTable {
    * @param adds - whether the change stores a value, events or pending reminders
    */
   needsName(key: string, adds: boolean): boolean {
-    const record = getRecord(this.#bucketOf(key), key);
+    const record = this.#recordOf(key);
     return this.#hasDroppedName(record) ? adds : record.listing === undefined;
   }
 
-  isNamed(key: string): boolean {
-    return !this.needsName(key, true);
-  }
-
-  /** Returns the state of a key. The bytes belong to the table and must not be changed. */
   read(key: string): OwnedState {
-    return toOwnedState(getRecord(this.#bucketOf(key), key));
+    return toOwnedState(this.#recordOf(key));
   }
 
-  /** Returns the epoch that last loaded the key, or 0. */
   ownerOf(key: string): number {
-    return getRecord(this.#bucketOf(key), key).owner;
+    return this.#recordOf(key).owner;
   }
 
-  /**
-   * Makes the epoch the owner of the key, and records the original, unhashed key (`name`). Returns false if a
-   * later epoch owns the key.
-   */
-  claim(key: string, epoch: number, name?: string): boolean {
+  change(key: string, change: StateChange, limits: StateLimits, name?: string): StateRefusal | undefined {
     const bucket = this.#bucketOf(key);
     const record = getRecord(bucket, key);
-    if (!Number.isSafeInteger(epoch) || epoch < record.owner) return false;
-    this.#storeRecord(bucket, key, withOwnerAndListing(record, epoch, ensureListing(record.listing, name)));
-    return true;
-  }
-
-  /** Applies a write. Returns the reason for a rejection, or undefined on success. */
-  write(
-    key: string,
-    write: StateWrite,
-    fence: Fence,
-    limits: StateLimits,
-    change?: ListingChange,
-    changes?: TableChanges,
-  ): StateRefusal | undefined {
-    const bucket = this.#bucketOf(key);
-    const record = getRecord(bucket, key);
-    const verdict = judgeWrite(record, write, fence, limits.valueMaxBytes);
-    const timesVerdict = change?.times && checkReminderTimesWrite(record, change.times, limits);
-    if (verdict === 'repeated') {
-      const hasTimes = timesVerdict === undefined || timesVerdict === 'repeated' || timesVerdict === 'passed';
-      return hasTimes && matchesLastWrite(record, write) ? undefined : 'outdated';
+    const listing = this.#listingOf(record, name);
+    if (change.kind === 'times' && listing === undefined) return 'outdated';
+    const verdict = judgeChange(record, recordParts, change, limits.valueMaxBytes);
+    if (verdict !== 'taken') return verdict === 'ignored' ? undefined : verdict;
+    if (change.kind === 'write') return this.#write(bucket, key, record, listing, change, limits);
+    if (change.kind === 'claim') {
+      const claimed = withOwnerAndListing(record, change.epoch, ensureListing(record.listing, name));
+      this.#storeRecord(bucket, key, claimed);
+      return undefined;
     }
-    if (verdict !== 'taken') return verdict;
-    if (timesVerdict !== undefined && timesVerdict !== 'taken')
-      return timesVerdict === 'too-large' ? timesVerdict : 'outdated';
+    if (listing === undefined) return undefined;
+    const part = change.kind === 'row' ? { row: toLatin1(change.row) } : { times: toLatin1(change.times) };
+    const next = withOwnerAndListing(record, record.owner, { ...listing, ...part });
+    const growth = bytesCountedTowardsLimit(key, next) - bytesCountedTowardsLimit(key, record);
+    if (!fitsTotalLimit(this.heldBytes, growth, limits.totalMaxBytes)) return 'full';
+    this.#storeRecord(bucket, key, next);
+    return undefined;
+  }
+
+  #write(
+    bucket: Bucket,
+    key: string,
+    record: StateRecord,
+    before: Listing | undefined,
+    change: FencedWrite,
+    { totalMaxBytes }: StateLimits,
+  ): 'full' | undefined {
+    const { write, changes } = change;
     const isDeleted = write.kind === 'delete';
-    const before = this.#listingOf(record, change?.name);
-    const listing = applyListingChange(before, isDeleted ? { ...change, row: undefined } : change);
+    const listing = before && applyListingChange(before, isDeleted ? { times: change.times } : change);
     const bytes = bytesAfter(record, write);
     const size = isDeleted && !hasPendingReminders(listing) ? 0 : recordSizeBytes(key, bytes, listing);
+    const growth = size - bytesCountedTowardsLimit(key, record);
     if (changes !== undefined) {
       const messages = this.queue.prepare(changes.receiver, changes);
-      const fits = (growth: number): boolean =>
-        this.#fitsTotalLimit(key, record, size + messages.growth + growth, limits);
+      const fits = (itemsGrowth: number): boolean =>
+        fitsTotalLimit(this.heldBytes, growth + messages.growth + itemsGrowth, totalMaxBytes);
       if (!fits(growthBoundOf(changes.items)) && !fits(this.items.growthOf(changes.items))) return 'full';
       messages.apply();
       for (const item of changes.items) this.items.put(item);
-    } else if (!this.#fitsTotalLimit(key, record, size, limits)) return 'full';
-    const { epoch, version } = fence;
+    } else if (!fitsTotalLimit(this.heldBytes, growth, totalMaxBytes)) return 'full';
+    const { epoch, version } = change.fence;
     const { value, events, eventCount } = contentAfterWrite(
       record,
       write,
       bucket.memory,
       this.#retainsWrites,
     );
-    this.#storeRecord(bucket, key, {
-      owner: epoch,
-      fence: { epoch, version },
-      bytes,
-      value,
-      events,
-      eventCount,
-      listing,
-    });
+    const fence = { epoch, version };
+    this.#storeRecord(bucket, key, { owner: epoch, fence, bytes, value, events, eventCount, listing });
     return undefined;
-  }
-
-  /** Implements `StateIndex.putRow` for an encoded row. */
-  putRow(
-    key: string,
-    row: Uint8Array,
-    fence: Fence,
-    limits: StateLimits,
-    name?: string,
-  ): StateRefusal | undefined {
-    const record = getRecord(this.#bucketOf(key), key);
-    const listing = ensureListing(record.listing, name);
-    const isCurrent = fence.epoch === record.fence.epoch && fence.version === record.fence.version;
-    if (!isCurrent || !hasContent(record) || listing === undefined || listing.row === '') return undefined;
-    return this.#updateListing(key, record, { ...listing, row: toLatin1(row) }, limits);
-  }
-
-  /** Implements `StateIndex.putTimes` for an encoded reminder record. */
-  putTimes(
-    key: string,
-    times: Uint8Array,
-    epoch: number,
-    limits: StateLimits,
-    name?: string,
-  ): StateRefusal | undefined {
-    const record = getRecord(this.#bucketOf(key), key);
-    const listing = this.#listingOf(record, name);
-    if (record === absentRecord || epoch !== record.owner || listing === undefined) return 'outdated';
-    const verdict = checkReminderTimesWrite(record, times, limits);
-    if (verdict === 'taken')
-      return this.#updateListing(key, record, { ...listing, times: toLatin1(times) }, limits);
-    if (verdict === 'repeated') return undefined;
-    return verdict === 'passed' ? 'outdated' : verdict;
   }
 
   /** Sets a key to a state that was read from another table, and copies its bytes. */
@@ -258,18 +204,26 @@ export class StateTable {
     return entriesOf(this.#buckets.map((bucket) => (bucket.view ??= new BucketView(bucket))));
   }
 
-  /** Opens a view, which later changes don't affect. Its memory grows with the number of keys that change. */
+  /** Opens a view, whose memory grows with the number of keys that change. */
   openView(): TableView {
     const replaced = new Map<string, StateRecord>();
     this.#replacedRecords.add(replaced);
-    const recordOf = (key: string): StateRecord => replaced.get(key) ?? getRecord(this.#bucketOf(key), key);
+    const recordOf = (key: string): StateRecord => replaced.get(key) ?? this.#recordOf(key);
+    const { groups, ids, places, tallies, wakes, tieBreak } = this.#catalogTables;
+    const tables = {
+      groups: groups.copy(),
+      ids: ids.copy(),
+      places: places.copy(),
+      tallies: tallies.copy(),
+      wakes: wakes.copy(),
+      tieBreak,
+    };
     return {
       read: (key) => toOwnedState(recordOf(key)),
       ownerOf: (key) => recordOf(key).owner,
-      catalog: this.catalog.copy(),
+      catalog: openCatalog(tables, recordOf),
       queue: this.queue.copy(),
       items: this.items.copy(),
-      unnamed: this.unnamed,
       release: () => void this.#replacedRecords.delete(replaced),
     };
   }
@@ -287,24 +241,6 @@ export class StateTable {
     return { name: name ?? '', row: undefined, times: record.listing?.times };
   }
 
-  #updateListing(
-    key: string,
-    record: StateRecord,
-    listing: Listing,
-    limits: StateLimits,
-  ): 'full' | undefined {
-    const next = withOwnerAndListing(record, record.owner, listing);
-    if (!this.#fitsTotalLimit(key, record, bytesCountedTowardsLimit(key, next), limits)) return 'full';
-    this.#storeRecord(this.#bucketOf(key), key, next);
-    return undefined;
-  }
-
-  /** Returns true if the new size fits the total limit. A change that doesn't grow the table always fits. */
-  #fitsTotalLimit(key: string, record: StateRecord, size: number, { totalMaxBytes }: StateLimits): boolean {
-    const growth = size - bytesCountedTowardsLimit(key, record);
-    return growth <= 0 || this.heldBytes + growth <= totalMaxBytes;
-  }
-
   #storeRecord(bucket: Bucket, key: string, record: StateRecord): void {
     detachView(bucket);
     const before = getRecord(bucket, key);
@@ -312,7 +248,7 @@ export class StateTable {
     this.#heldBytes += bytesCountedTowardsLimit(key, record) - bytesCountedTowardsLimit(key, before);
     this.#hashOnlyKeyCount +=
       Number(hasContentWithoutKeyName(record)) - Number(hasContentWithoutKeyName(before));
-    this.catalog.replace(before.listing, hasContent(before), record.listing, hasContent(record));
+    this.#updateCatalog(before, record);
     if (!hasContentOrReminders(before) && bucket.empty.delete(key))
       bucket.emptyBytes -= recordSizeBytes(key, 0, before.listing);
     if (hasContentOrReminders(record)) {
@@ -329,9 +265,36 @@ export class StateTable {
     if (hasContent(before)) freeReplacedContent(bucket, before, record);
   }
 
+  #updateCatalog(before: StateRecord, after: StateRecord): void {
+    const { listing } = after;
+    if (listing === undefined || (listing === before.listing && hasContent(before) === hasContent(after)))
+      return;
+    const [tables, writer] = [this.#catalogTables, this.#catalogWriter];
+    const [from, to] = [listedRowOf(before), listedRowOf(after)];
+    if (from !== to) writer.replaceRow(tables, listing.name, toListedState(from), toListedState(to));
+    if (isTombstone(before) !== isTombstone(after))
+      writer.setTombstone(tables, listing.name, isTombstone(after));
+    if (before.listing?.times !== listing.times)
+      writer.replaceTimes(tables, listing.name, recordParts.timesOf(before), recordParts.timesOf(after));
+  }
+
+  #recordOf(key: string): StateRecord {
+    return getRecord(this.#bucketOf(key), key);
+  }
+
   #bucketOf(key: string): Bucket {
     const bucket = this.#buckets[bucketIndexOf(key)];
     assert(bucket !== undefined, 'every key has a bucket');
     return bucket;
   }
 }
+
+const openCatalog = (tables: CatalogTables, recordOf: (key: string) => StateRecord): StateCatalog =>
+  new StateCatalog(tables, (name, part) => fromLatin1(recordOf(digestOf(name)).listing?.[part] ?? ''));
+
+/** Returns the row with which the index lists a record, which is empty if it has none, or undefined if it isn't listed. */
+const listedRowOf = (record: StateRecord): string | undefined =>
+  record.listing !== undefined && recordParts.isListed(record) ? (record.listing.row ?? '') : undefined;
+
+const toListedState = (row: string | undefined): ListedState | undefined =>
+  row === undefined ? undefined : { row: row === '' ? undefined : fromLatin1(row) };

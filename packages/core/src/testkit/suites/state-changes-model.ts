@@ -2,8 +2,12 @@
 
 import { strict as assert } from 'node:assert';
 
-import { queuePosition } from '../../storage/queue-position.ts';
-import type { NewMessage, QueuedMessage, QueueUpdate } from '../../storage/state-queue.ts';
+import {
+  type NewMessage,
+  type QueuedMessage,
+  queuePosition,
+  type QueueUpdate,
+} from '../../storage/state-queue.ts';
 import { RandomStream } from '../random-stream.ts';
 import { decodeUtf8 } from './storage-harness.ts';
 import {

@@ -3,8 +3,7 @@
 
 import { strict as assert } from 'node:assert';
 
-import { queuePosition } from '../../storage/queue-position.ts';
-import type { MessageRef, QueueUpdate } from '../../storage/state-queue.ts';
+import { type MessageRef, queuePosition, type QueueUpdate } from '../../storage/state-queue.ts';
 import type { Case } from '../case.ts';
 import { assertRejected, encodeUtf8 } from './storage-harness.ts';
 import { atomicityCases } from './state-changes-cases.ts';

@@ -1,11 +1,11 @@
-// Applies `exceptSenders` for a store that can read a receiver's messages only in order. While a sender waits for a
+// Selects the messages of a read for a store that can visit a receiver's messages only in order. While a sender waits for a
 // retry, every read skips its whole backlog, so the filter remembers how far it has got and what it found on the way.
 //
 // That is exact only if a new message gets a higher sequence number than all messages that reads can already see for
 // its receiver. A store with a single writer has this property, and one with concurrent transactions doesn't.
 
-import { digestOf } from '../runtime/system-digest.ts';
-import type { MessageRef, QueueReadOptions } from './state-queue.ts';
+import { digestOf } from '../../runtime/system-digest.ts';
+import type { MessageRef, QueueReadOptions } from '../state-queue.ts';
 
 /** A queued message for a {@link SenderFilter}. If `sender` is undefined, the message is never skipped. */
 export interface FilterableMessage extends MessageRef {
@@ -27,12 +27,25 @@ export class SenderFilter {
   readonly #progressByRead = new Map<string, Progress>();
 
   /**
-   * Yields the messages that match `after` and `exceptSenders`, in order. The queue must not change meanwhile.
+   * Returns the messages that match `after`, `exceptSenders` and `exceptSequences`, in order. The queue must not change
+   * during the iteration.
    * @param messagesFrom - Yields the receiver's messages in order, starting at a sequence number.
    */
-  *read<M extends FilterableMessage>(
+  read<M extends FilterableMessage>(
     receiver: string,
-    { after = 0, exceptSenders = [] }: Pick<QueueReadOptions, 'after' | 'exceptSenders'>,
+    { after = 0, exceptSenders, exceptSequences }: Omit<QueueReadOptions, 'limit' | 'maxBytes'>,
+    messagesFrom: (sequence: number) => Iterable<M>,
+  ): Iterable<M> {
+    const messages = exceptSenders?.length
+      ? this.#skipSenders(receiver, after, exceptSenders, messagesFrom)
+      : messagesFrom(after + 1);
+    return exceptSequences?.length ? skipSequences(messages, new Set(exceptSequences)) : messages;
+  }
+
+  *#skipSenders<M extends FilterableMessage>(
+    receiver: string,
+    after: number,
+    exceptSenders: readonly string[],
     messagesFrom: (sequence: number) => Iterable<M>,
   ): Iterable<M> {
     const find = ({ sequence, id }: MessageRef): M | undefined => {
@@ -63,4 +76,11 @@ export class SenderFilter {
       }
     }
   }
+}
+
+function* skipSequences<M extends MessageRef>(
+  messages: Iterable<M>,
+  skipped: ReadonlySet<number>,
+): Iterable<M> {
+  for (const message of messages) if (!skipped.has(message.sequence)) yield message;
 }
