@@ -149,7 +149,7 @@ const factories: readonly Case[] = [
   ['router', (o) => cluster.router(P, o), { service: 's', policy: 'random' }, 'policy'],
   ['workflow', (o) => workflow(Job, () => {}, o), {}, 'version'],
   ['replicatedState', replicatedState, {}, 'totalMaxBytes'],
-  ['heartbeats', heartbeats, {}, 'phiThreshold'],
+  ['heartbeats', heartbeats, {}, 'stallTimeoutMs'],
   ['dns', dns, { type: 'srv', name: 'nodes.test' }, 'timeoutMs'],
   ['consul', consul, { address: 'consul.test:8500' }, 'ttlMs'],
   ['etcd', etcd, { hosts: 'http://etcd.test:2379' }, 'leaseTtlMs'],
@@ -411,7 +411,6 @@ test.each<readonly [string, () => unknown]>([
   ['a deadline that has passed', () => group.read({ level: 'stale', timeoutMs: -1 })],
   ['Number.MAX_VALUE as bufferMax', () => system.deadLetters({ bufferMax: Number.MAX_VALUE })],
   ['Number.MAX_VALUE as seriesMax', () => prometheus({ seriesMax: Number.MAX_VALUE })],
-  ['Number.MAX_VALUE as membersMax', () => heartbeats({ membersMax: Number.MAX_VALUE })],
   ['null for an unset option', () => etcd({ hosts: 'http://etcd.test:2379', auth: null as never })],
 ])('%s is accepted', async (_, call) => {
   expect(await captureError(call, undefined)).toBeUndefined();

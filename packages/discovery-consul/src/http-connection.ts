@@ -7,6 +7,9 @@ import { formatAgentAddress, parseAgentAddress, type AgentAddress } from './agen
 import type { AgentRequest, AgentResponse, Connection } from './connection.ts';
 import { normalizeToken, type ConsulSettings } from './options.ts';
 
+/** The largest response that is read. A node takes about 1.5 KB plus its metadata. */
+const responseMaxBytes = 16 * 2 ** 20;
+
 export class HttpConnection implements Connection {
   readonly #settings: ConsulSettings;
   #socketPool: HttpAgent | undefined;
@@ -37,7 +40,7 @@ export class HttpConnection implements Connection {
     return {
       status: response.statusCode ?? 0,
       index: response.headers['x-consul-index']?.toString(),
-      body: await readBody(response, this.#settings.responseMaxBytes),
+      body: await readBody(response),
     };
   }
 
@@ -64,14 +67,14 @@ export class HttpConnection implements Connection {
   }
 }
 
-async function readBody(response: AsyncIterable<Buffer>, maxBytes: number): Promise<string> {
+async function readBody(response: AsyncIterable<Buffer>): Promise<string> {
   const chunks: Buffer[] = [];
   let bytes = 0;
   for await (const chunk of response) {
     bytes += chunk.length;
     // Throwing exits the loop, which destroys the socket and stops the download.
-    if (bytes > maxBytes)
-      throw new RangeError(`the response is larger than discovery.responseMaxBytes (${maxBytes})`);
+    if (bytes > responseMaxBytes)
+      throw new RangeError(`the response is larger than ${responseMaxBytes} bytes`);
     chunks.push(chunk);
   }
   return Buffer.concat(chunks).toString();

@@ -8,10 +8,16 @@ import type { Catalog } from './catalog.ts';
 import type { Components } from './components.ts';
 import { retryDelayMs, RateLimiter } from './request-delays.ts';
 
+/**
+ * How long a blocking query waits for a change. With Consul's jitter of up to 1/16, it stays under the 60 s idle
+ * timeout of many proxies.
+ */
+const watchWaitMs = 55_000;
+
 /** Yields the nodes, and again after each change, until a signal aborts. It yields nothing while Consul is unavailable. */
 export async function* watchNodes(
   catalog: Catalog,
-  { known, settings, runtime, logger }: Components,
+  { known, runtime, logger }: Components,
   signals: Signals,
 ): AsyncGenerator<readonly NodeInfo[]> {
   const isAborted = (): boolean => signals.some((signal) => signal?.aborted);
@@ -21,13 +27,13 @@ export async function* watchNodes(
   let index = 0;
   let failures = 0;
   while (!isAborted()) {
-    const delayMs = limiter.takeToken(runtime.monotonicMs(), settings.watchIntervalMs);
+    const delayMs = limiter.takeToken(runtime.monotonicMs());
     if (delayMs > 0) await pause(runtime, delayMs, ...signals);
     // A node that is missing from the catalog after an outage is still reported until its grace period ends.
     // Consul doesn't know about that deadline, so the query must return by then. Wait at least 1 ms, because
     // Consul treats a wait of zero as five minutes.
     const untilExpiryMs = Math.ceil(known.nextExpiryMs - runtime.monotonicMs());
-    const waitMs = Math.max(1, Math.min(settings.watchWaitMs, untilExpiryMs));
+    const waitMs = Math.max(1, Math.min(watchWaitMs, untilExpiryMs));
     let nodes: readonly NodeInfo[] | undefined;
     try {
       const result = await catalog.read(signals, index === 0 ? undefined : { index, waitMs });
@@ -44,7 +50,7 @@ export async function* watchNodes(
       index = 0;
       failures += 1;
       logger[failures === 1 ? 'warn' : 'debug']({ err: error }, 'failed to watch Consul; retrying');
-      await pause(runtime, retryDelayMs(settings, failures, runtime.random()), ...signals);
+      await pause(runtime, retryDelayMs(failures, runtime.random()), ...signals);
     }
     if (nodes === undefined || isDeepStrictEqual(nodes, reported)) continue;
     reported = nodes;

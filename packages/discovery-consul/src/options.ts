@@ -62,32 +62,6 @@ export interface ConsulOptions {
    * @defaultValue 2_000
    */
   readonly requestTimeoutMs?: number | undefined;
-  /**
-   * The delay after the first failed request. It doubles with each further failure, and has jitter.
-   * @defaultValue 100
-   */
-  readonly backoffMinMs?: number | undefined;
-  /**
-   * The longest delay between two attempts.
-   * @defaultValue 5_000
-   */
-  readonly backoffMaxMs?: number | undefined;
-  /**
-   * How long a blocking query waits for a change. Consul adds up to 1/16 as jitter, and the default still
-   * stays under the 60 s idle timeout of many proxies.
-   * @defaultValue 55_000
-   */
-  readonly watchWaitMs?: number | undefined;
-  /**
-   * The rate limit of blocking queries: after a burst of two, a watch sends one query per interval.
-   * @defaultValue 1_000
-   */
-  readonly watchIntervalMs?: number | undefined;
-  /**
-   * The largest response that is read. A node takes about 1.5 KB plus its metadata.
-   * @defaultValue 16 MiB
-   */
-  readonly responseMaxBytes?: number | undefined;
 }
 
 type OptionNameWithoutDefault = 'serviceName' | 'token' | 'tls';
@@ -164,8 +138,6 @@ const tlsOptions = new OptionTable<ConsulTls, keyof ConsulTls>(
 );
 
 const dayMs = 86_400_000;
-/** Consul's upper limit for the wait time of a blocking query. */
-const tenMinutesMs = 600_000;
 
 export const consulOptions: OptionTable<ConsulOptions, OptionNameWithoutDefault> = new OptionTable(
   {
@@ -186,22 +158,16 @@ export const consulOptions: OptionTable<ConsulOptions, OptionNameWithoutDefault>
       default: 10_000,
       change: { restart: 'the value is part of the registered health check' },
     },
-    requestTimeoutMs: { rule: rules.whole(1, tenMinutesMs), default: 2_000, change: 'node' },
-    backoffMinMs: { rule: rules.whole(1, tenMinutesMs), default: 100, change: 'node' },
-    backoffMaxMs: { rule: rules.whole(1, tenMinutesMs), default: 5_000, change: 'node' },
-    watchWaitMs: { rule: rules.whole(100, tenMinutesMs), default: 55_000, change: 'node' },
-    watchIntervalMs: { rule: rules.whole(1, tenMinutesMs), default: 1_000, change: 'node' },
-    responseMaxBytes: { rule: rules.whole(1_024, 2 ** 28), default: 16 * 2 ** 20, change: 'node' },
+    requestTimeoutMs: { rule: rules.whole(1, 600_000), default: 2_000, change: 'node' },
   },
   {
     under: 'discovery',
     takesNull: true,
-    together: ({ address, tls, backoffMinMs, backoffMaxMs }) => ({
+    together: ({ address, tls }) => ({
       tls:
         tls !== undefined &&
         /^\s*(http|unix):\/\//i.test(address) &&
         'is set, but discovery.address is not an https:// address',
-      backoffMaxMs: backoffMaxMs < backoffMinMs && 'must not be less than discovery.backoffMinMs',
     }),
   },
 );

@@ -92,7 +92,7 @@ export class Registration {
         for (const { reject } of this.#waiters.splice(0)) reject(error);
         // Retry at least once per heartbeat interval. With a longer backoff, the health check could expire
         // even though the agent is available again.
-        delayMs = Math.min(delayMs, retryDelayMs(settings, failures, runtime.random()));
+        delayMs = Math.min(delayMs, retryDelayMs(failures, runtime.random()));
       }
       await pause(runtime, delayMs, this.#wakeController.signal);
     }

@@ -248,12 +248,6 @@ describe.skipIf(!hasConsul)('with a real Consul agent', () => {
       expect(idsOf(await c.discover())).toBe('c');
       expect(nodes.warnings).toEqual([]);
     });
-
-    test('a response over responseMaxBytes is an error that names the option', async () => {
-      await nodes.make('a', minimal).register({ ...nodeOf('a'), metadata: { notes: 'x'.repeat(2_000) } });
-      const b = nodes.make('b', { ...minimal, responseMaxBytes: 2_000 });
-      await expect(b.discover()).rejects.toThrow(/discovery.responseMaxBytes/);
-    });
   });
 
   describe('registrations', () => {

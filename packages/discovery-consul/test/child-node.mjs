@@ -12,7 +12,7 @@ const cluster = new ClusterManager({
   clusterName: 'shop',
   nodeName,
   transport: tcp({ secret: 'a secret of these tests' }),
-  discovery: consul({ address, ttlMs: 3_000, backoffMaxMs: 300 }),
+  discovery: consul({ address, ttlMs: 3_000 }),
   consensus: raft({ storage: fileStorage({ dir }) }),
   bootstrapExpect: 3,
   logger: silentLogger,

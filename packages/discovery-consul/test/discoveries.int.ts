@@ -13,8 +13,8 @@ export const time: ReturnType<typeof realTime> = realTime(runtime, { withinMs: 4
 /** The address is required, so that no test connects to the default one. */
 export type TestOptions = ConsulOptions & { readonly address: string; readonly clusterName?: string };
 
-/** Short delays make tests fast, and long timeouts let them pass on a busy machine. */
-const timing = { backoffMinMs: 20, backoffMaxMs: 200, watchIntervalMs: 10, requestTimeoutMs: 20_000 };
+/** A long timeout lets the tests pass on a busy machine. */
+const timing = { requestTimeoutMs: 20_000 };
 
 export class Discoveries {
   readonly warnings: string[] = [];

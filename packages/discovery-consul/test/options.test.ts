@@ -60,7 +60,6 @@ const [one, other] = [authority.vouchFor('one'), authority.vouchFor('other')];
 test.each([
   [{ serviceName: 'Consul' }, /service of the Consul servers/],
   [{ serviceName: 'a/b' }, /letters, digits/],
-  [{ backoffMinMs: 6_000 }, /backoffMaxMs/],
   [{ tls: { ca: './ca.pem' } }, /tls.ca.*a path/],
   [{ tls: { ca: one.key } }, /tls.ca.*at least one certificate/],
   [{ tls: { ca: one.cert + one.cert.slice(0, 99) } }, /tls.ca.*2 of 2 is damaged/],

@@ -27,7 +27,7 @@ test('a node sends three heartbeats per TTL, and nothing after it has stopped', 
 
 test('register() rejects while the Consul agent is down, and a background retry succeeds soon after the agent is back', async () => {
   agent.state = 'down';
-  const a = agent.discovery('a', { backoffMaxMs: 600_000 });
+  const a = agent.discovery('a');
   await expect(settle(a.register(nodeOf('a')))).rejects.toMatchObject({
     code: 'ACTOR_DISCOVERY_UNAVAILABLE',
   });

@@ -3,7 +3,7 @@
 // DNS is unavailable.
 
 import { ActorError, formatAddress, type NodeInfo } from '@actor/core';
-import { backoffMs, type Discovery, pause, type PluginChange, type PluginContext } from '@actor/core/plugin';
+import { backoffMs, type Discovery, pause, type PluginContext } from '@actor/core/plugin';
 import { isIP } from 'node:net';
 import {
   type LookupResult,
@@ -12,12 +12,16 @@ import {
   replaceHostsWithAddresses,
 } from './lookup-result.ts';
 import { withDeadline, type DeadlineOptions } from './deadline.ts';
-import { applySettingChanges, type DnsSettings } from './options.ts';
+import type { DnsSettings } from './options.ts';
 import type { AddressRecord } from './resolver.ts';
 import { WarningLog } from './warning-log.ts';
 
 /** The upper limit on a record's TTL. Without it, a TTL of one day would hide new nodes for a day. */
 const ttlMaxMs = 60_000;
+/** The longest delay between two queries while DNS is unavailable. */
+const backoffMaxMs = 60_000;
+/** The most nodes in a response. A longer list is truncated, with a warning. */
+const recordsMax = 1_000;
 
 /**
  * The number of SRV targets that are resolved concurrently. It is low because each target adds two listeners
@@ -41,7 +45,7 @@ export class DnsDiscovery implements Discovery {
    * nodes.
    */
   readonly complete = false;
-  #settings: DnsSettings;
+  readonly #settings: DnsSettings;
   readonly #context: DnsContext;
   readonly #warnings: WarningLog;
   readonly #stopController = new AbortController();
@@ -67,15 +71,6 @@ export class DnsDiscovery implements Discovery {
   }
 
   /**
-   * Validates changed options and returns a function that applies them. A delay that is already running is
-   * not affected.
-   */
-  prepareChange({ options }: PluginChange): () => void {
-    const next = applySettingChanges(this.#settings, options);
-    return () => void (this.#settings = next);
-  }
-
-  /**
    * Queries DNS and returns the nodes. SRV records are ordered by ascending priority and then by descending
    * weight, and addresses are sorted as strings. A name without records gives an empty list.
    * @throws {@link ActorError} ACTOR_DISCOVERY_UNAVAILABLE if no name server responded. `cause` is the last
@@ -90,7 +85,7 @@ export class DnsDiscovery implements Discovery {
   }
 
   /**
-   * Polls DNS every `intervalMs` and yields the nodes whenever the set changes. Yields nothing while DNS is
+   * Polls DNS every `discoveryIntervalMs` and yields the nodes whenever the set changes. Yields nothing while DNS is
    * unavailable.
    */
   async *watch(
@@ -129,7 +124,7 @@ export class DnsDiscovery implements Discovery {
 
   #nextPollDelayMs(answer: LookupResult | undefined, failures: number): number {
     const { runtime, timing } = this.#context;
-    const { backoffMaxMs, intervalMs = timing.discoveryIntervalMs } = this.#settings;
+    const intervalMs = timing.discoveryIntervalMs;
     const minDelayMs =
       answer === undefined
         ? backoffMs({ minMs: intervalMs, maxMs: backoffMaxMs }, failures)
@@ -161,7 +156,7 @@ export class DnsDiscovery implements Discovery {
   }
 
   async #query(signals: readonly AbortSignal[]): Promise<LookupResult> {
-    const { question, resolver, recordsMax, timeoutMs } = this.#settings;
+    const { question, resolver, timeoutMs } = this.#settings;
     const limits = { ms: timeoutMs, runtime: this.#context.runtime, signals };
     const { name } = question;
     if (question.type === 'srv') {
@@ -188,7 +183,7 @@ export class DnsDiscovery implements Discovery {
    * transport resolves when it connects.
    */
   async #resolveTargets(answer: LookupResult, limits: DeadlineOptions): Promise<LookupResult> {
-    const { resolver, recordsMax } = this.#settings;
+    const { resolver } = this.#settings;
     const hosts = new Set(answer.nodes.map(({ address }) => address.host).filter((host) => isIP(host) === 0));
     const found = new Map<string, readonly AddressRecord[]>();
     const pendingHosts = hosts.values();
@@ -228,8 +223,7 @@ export class DnsDiscovery implements Discovery {
   }
 
   #warnAboutDroppedRecords({ ignored, cutOff }: LookupResult): void {
-    const { question, recordsMax } = this.#settings;
-    const { name } = question;
+    const { name } = this.#settings.question;
     if (ignored.length > 0) {
       const examples = ignored.slice(0, 3).map((text) => text.slice(0, 100));
       this.#warnings.warn('ignored DNS records that are not valid node addresses', {
@@ -239,7 +233,7 @@ export class DnsDiscovery implements Discovery {
       });
     }
     if (cutOff > 0)
-      this.#warnings.warn('DNS returned more nodes than `recordsMax`; the list was truncated', {
+      this.#warnings.warn('DNS returned too many nodes; the list was truncated', {
         name,
         cutOff,
         recordsMax,

@@ -15,27 +15,11 @@ export interface DnsSharedOptions {
    */
   readonly name: string;
   /**
-   * The polling interval of `watch`, in milliseconds. Up to 25% of jitter is added so that nodes don't poll
-   * in step, and no query is sent before the TTL of the last response has expired.
-   * @defaultValue the cluster's `discoveryIntervalMs`
-   */
-  readonly intervalMs?: number | undefined;
-  /**
-   * The maximum backoff of `watch` while DNS is unavailable, in milliseconds. Each failure doubles the delay.
-   * @defaultValue 60_000
-   */
-  readonly backoffMaxMs?: number | undefined;
-  /**
    * The timeout of one query, across all attempts and name servers, in milliseconds. Keep it below the
    * cluster's `discoveryIntervalMs`.
    * @defaultValue 2_000
    */
   readonly timeoutMs?: number | undefined;
-  /**
-   * The maximum number of nodes in a response. A longer list is truncated, with a warning.
-   * @defaultValue 1_000
-   */
-  readonly recordsMax?: number | undefined;
   /**
    * The IP addresses of the name servers, with or without a port: `10.96.0.10`, `10.96.0.10:5353`,
    * `[fd00::a]:53`. If a server fails or doesn't respond, the next one is tried. These servers also resolve
@@ -95,14 +79,11 @@ export interface DnsSettings {
         readonly families: readonly (4 | 6)[];
       };
   readonly resolver: DnsResolver;
-  readonly intervalMs: number | undefined;
-  readonly backoffMaxMs: number;
   readonly timeoutMs: number;
-  readonly recordsMax: number;
 }
 
 /**
- * The upper limit of all duration options: one day. A limit is needed because Node fires a timer immediately
+ * The upper limit of `timeoutMs`: one day. A limit is needed because Node fires a timer immediately
  * if its delay exceeds about 24 days.
  */
 const durationMaxMs = 86_400_000;
@@ -125,17 +106,14 @@ const servers: OptionRule = (value, show) =>
 const lookupChange = { restart: 'it determines where the nodes are looked up' };
 const resolverChange = { restart: 'the resolver is created with this value' };
 
-export const dnsOptions: OptionTable<DnsOptions, 'port' | 'family' | 'intervalMs' | 'servers' | 'resolver'> =
+export const dnsOptions: OptionTable<DnsOptions, 'port' | 'family' | 'servers' | 'resolver'> =
   new OptionTable(
     {
       type: { rule: rules.oneOf('srv', 'address'), required: true, change: lookupChange },
       name: { rule: name, required: true, change: lookupChange },
       port: { rule: rules.whole(1, 65_535), change: lookupChange },
       family: { rule: rules.oneOf(4, 6), change: lookupChange },
-      intervalMs: { rule: rules.whole(1, durationMaxMs), change: 'node' },
-      backoffMaxMs: { rule: rules.whole(1, durationMaxMs), default: 60_000, change: 'node' },
       timeoutMs: { rule: rules.whole(1, durationMaxMs), default: 2_000, change: resolverChange },
-      recordsMax: { rule: rules.whole(1, 1_000_000), default: 1_000, change: 'node' },
       servers: { rule: servers, change: resolverChange },
       resolver: { rule: rules.object, change: { restart: 'the resolver is application code' } },
     },
@@ -161,30 +139,16 @@ export const dnsOptions: OptionTable<DnsOptions, 'port' | 'family' | 'intervalMs
  * @throws {@link ActorError} ACTOR_CONFIG_INVALID, listing every invalid option.
  */
 export function resolveSettings(options: DnsOptions): DnsSettings {
-  const { type, name, port = 0, family, servers, resolver, ...limits } = dnsOptions.read(options);
+  const { type, name, port = 0, family, servers, resolver, timeoutMs } = dnsOptions.read(options);
   const question: DnsSettings['question'] =
     type === 'srv'
       ? { type, name: normalizeName(name), asksForTargets: servers !== undefined }
       : { type, name: normalizeName(name), port, families: family === undefined ? [4, 6] : [family] };
-  const { timeoutMs } = limits;
   return {
-    ...limits,
+    timeoutMs,
     question,
     resolver: resolver ?? new NodeResolver({ servers: servers?.map(normalizeServer), timeoutMs }),
   };
-}
-
-/**
- * Returns the settings with `changes` applied.
- * @throws {@link ActorError} ACTOR_CONFIG_INVALID, listing every invalid option.
- */
-export function applySettingChanges(before: DnsSettings, changes: object): DnsSettings {
-  const { question, resolver, ...limits } = before;
-  const port = question.type === 'address' ? question.port : undefined;
-  const unset = { family: undefined, servers: undefined };
-  const options = { ...limits, ...unset, type: question.type, name: question.name, port, resolver };
-  const { intervalMs, backoffMaxMs, recordsMax } = dnsOptions.changed(options, changes);
-  return { ...before, intervalMs, backoffMaxMs, recordsMax };
 }
 
 /**

@@ -28,7 +28,7 @@ function node(nodeName: string, listen: { host: string; port: number }, options:
     logger: silentLogger,
     discoveryIntervalMs: 1_000,
     transport: tcp({ secret }),
-    discovery: dns({ intervalMs: 50, servers: [server.address], ...options }),
+    discovery: dns({ servers: [server.address], ...options }),
   });
   onTestFinished(() => manager.stop());
   return manager;
@@ -79,7 +79,7 @@ test('nodes find each other through SRV targets that only the configured name se
 
 test('members stay connected during a DNS outage, and a new node joins when DNS recovers', async () => {
   const name = '_actor._tcp.carts';
-  const options: DnsOptions = { type: 'srv', name, backoffMaxMs: 100 };
+  const options: DnsOptions = { type: 'srv', name };
   const make = (nodeName: string): ClusterManager => node(nodeName, { host: '127.0.0.1', port: 0 }, options);
   const [a, b, c] = [make('node-1'), make('node-2'), make('node-3')];
   await a.start();

@@ -6,7 +6,7 @@ import { NameServer } from './name-server.int.ts';
 import { byAddress, bySrv, timing } from './scripted-resolver.ts';
 
 const runtime = systemRuntime();
-const limits = { intervalMs: 20, timeoutMs: 30_000, backoffMaxMs: 100 };
+const context = { runtime, logger: silentLogger, timing: { ...timing, discoveryIntervalMs: 20 } };
 
 async function fixture(options: DnsOptions): Promise<DiscoveryFixture> {
   const server = await NameServer.open();
@@ -22,8 +22,7 @@ async function fixture(options: DnsOptions): Promise<DiscoveryFixture> {
   return {
     ...realTime(runtime),
     listed: hosts.map((host) => ({ host, port: 8081 })),
-    make: () =>
-      dns({ ...options, ...limits, servers: [server.address] })({ runtime, logger: silentLogger, timing }),
+    make: () => dns({ ...options, timeoutMs: 30_000, servers: [server.address] })(context),
     setOutage: (isOut) => void (server.mode = isOut ? 'SERVFAIL' : 'healthy'),
     close: () => server.close(),
   };

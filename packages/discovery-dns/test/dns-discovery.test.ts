@@ -172,17 +172,17 @@ describe('discover', () => {
     expect(warnings[1]?.fields).toMatchObject({ suppressed: 4 });
   });
 
-  test('discover truncates the list at recordsMax and logs a warning', async () => {
-    const { resolver, discovery, warnings } = setUpDiscovery({ ...bySrv, recordsMax: 2 });
-    resolver.srvRecords = [srv('c', 1), srv('a', 1), srv('b', 1)];
-    expect(hosts(await discovery.discover())).toBe('a,b');
-    expect(warnings).toMatchObject([{ fields: { cutOff: 1, recordsMax: 2 } }]);
+  test('discover truncates the list at 1,000 nodes and logs a warning', async () => {
+    const { resolver, discovery, warnings } = setUpDiscovery();
+    resolver.srvRecords = [srv('b', 1), ...Array.from({ length: 1_000 }, (_, at) => srv('a', at + 1))];
+    expect(hosts(await discovery.discover())).toBe(Array(1_000).fill('a').join());
+    expect(warnings).toMatchObject([{ fields: { cutOff: 1, recordsMax: 1_000 } }]);
   });
 });
 
 describe('watch', () => {
   test('watch yields when the set of nodes changes, but not when only the order or a priority changes', async () => {
-    const setup = setUpDiscovery({ ...bySrv, intervalMs: 100 });
+    const setup = setUpDiscovery(bySrv, 100);
     const { simulation, resolver } = setup;
     resolver.srvRecords = [srv('a', 1), srv('b', 1)];
     const { seen, reading } = recordWatch(setup);
@@ -198,7 +198,7 @@ describe('watch', () => {
     await stopAndExpectWatchEnd(setup, reading);
   });
 
-  test('watch polls every discoveryIntervalMs by default, with up to 25% jitter', async () => {
+  test('watch polls every discoveryIntervalMs, with up to 25% jitter', async () => {
     const setup = setUpDiscovery();
     const { reading } = recordWatch(setup);
     await setup.simulation.advance(4_999);
@@ -209,7 +209,7 @@ describe('watch', () => {
   });
 
   test('watch does not poll before the TTL, capped at a minute, has expired', async () => {
-    const setup = setUpDiscovery({ ...byAddress, family: 4, intervalMs: 1_000 });
+    const setup = setUpDiscovery({ ...byAddress, family: 4 }, 1_000);
     const { simulation, resolver } = setup;
     resolver.v4 = [{ address: '10.0.0.1', ttlMs: 10_000 }];
     const { reading } = recordWatch(setup);
@@ -226,30 +226,31 @@ describe('watch', () => {
   });
 
   test('during an outage, watch yields nothing, backs off, and warns once a minute', async () => {
-    const setup = setUpDiscovery({ ...bySrv, intervalMs: 1_000, backoffMaxMs: 8_000 });
+    const setup = setUpDiscovery(bySrv, 10_000);
     const { simulation, resolver, warnings } = setup;
     resolver.srvRecords = [srv('a', 1)];
     const { seen, reading } = recordWatch(setup);
     await simulation.advance(10);
     resolver.srvRecords = new Error('SERVFAIL');
     const times: number[] = [];
-    for (let known = 1; simulation.nowMs < 90_000;) {
-      await simulation.advance(10);
+    for (let known = 1; simulation.nowMs < 300_000;) {
+      await simulation.advance(100);
       if (resolver.queries.length > known) times.push(simulation.nowMs);
       known = resolver.queries.length;
     }
     const pauses = times.slice(1).map((time, index) => time - (times[index] ?? 0));
     for (const [index, pauseMs] of pauses.entries()) {
-      const leastMs = [1_000, 2_000, 4_000][index] ?? 8_000;
-      expect(pauseMs).toBeGreaterThanOrEqual(leastMs - 10);
-      expect(pauseMs).toBeLessThanOrEqual(leastMs * 1.25 + 10);
+      const leastMs = [10_000, 20_000, 40_000][index] ?? 60_000;
+      expect(pauseMs).toBeGreaterThanOrEqual(leastMs - 100);
+      expect(pauseMs).toBeLessThanOrEqual(leastMs * 1.25 + 100);
     }
-    expect(warnings).toHaveLength(2);
+    // The second and third failure are within a minute of the first.
+    expect(warnings).toHaveLength(times.length - 2);
 
     resolver.srvRecords = [srv('a', 1)];
-    await simulation.advance(10_000);
+    await simulation.advance(75_000);
     resolver.srvRecords = [srv('a', 1), srv('b', 1)];
-    await simulation.advance(1_260);
+    await simulation.advance(12_600);
     expect(seen).toEqual(['a', 'a,b']);
     await stopAndExpectWatchEnd(setup, reading);
   });
@@ -265,11 +266,11 @@ describe('watch', () => {
     expect(simulation.nowMs).toBe(0);
   });
 
-  test('watch never polls more often than intervalMs, even if backoffMaxMs is lower', async () => {
-    const setup = setUpDiscovery({ ...bySrv, intervalMs: 1_000, backoffMaxMs: 10 });
+  test('watch never polls more often than discoveryIntervalMs, even if that exceeds the longest backoff', async () => {
+    const setup = setUpDiscovery(bySrv, 100_000);
     setup.resolver.srvRecords = new Error('SERVFAIL');
     const { reading } = recordWatch(setup);
-    await setup.simulation.advance(10_000);
+    await setup.simulation.advance(1_000_000);
     expect(setup.resolver.queries.length).toBeLessThanOrEqual(10);
     expect(setup.resolver.queries.length).toBeGreaterThanOrEqual(8);
     await stopAndExpectWatchEnd(setup, reading);

@@ -16,10 +16,7 @@ describe('options', () => {
   test('valid options get their defaults, and a trailing dot is removed from the name', () => {
     expect(resolveSettings({ ...bySrv, name: 'carts.example.' })).toMatchObject({
       question: { type: 'srv', name: 'carts.example' },
-      intervalMs: undefined,
-      backoffMaxMs: 60_000,
       timeoutMs: 2_000,
-      recordsMax: 1_000,
     });
     expect(resolveSettings(byAddress).question).toMatchObject({ families: [4, 6] });
     expect(resolveSettings({ ...byAddress, family: 6 }).question).toMatchObject({ families: [6] });
@@ -47,10 +44,7 @@ describe('options', () => {
     ['no port for addresses', { type: 'address', name: 'a' }, 'port'],
     ['port 0', { ...byAddress, port: 0 }, 'port'],
     ['an unknown address family', { ...byAddress, family: 5 }, 'family'],
-    ['an interval of 0', { ...bySrv, intervalMs: 0 }, 'intervalMs'],
-    ['a backoff of 0', { ...bySrv, backoffMaxMs: 0 }, 'backoffMaxMs'],
     ['a timeout longer than any timer', { ...bySrv, timeoutMs: 2 ** 31 }, 'timeoutMs'],
-    ['a recordsMax of 0', { ...bySrv, recordsMax: 0 }, 'recordsMax'],
     ['an empty list of name servers', { ...bySrv, servers: [] }, 'servers'],
     ['a name server given by host name', { ...bySrv, servers: ['10.0.0.1', 'ns.example'] }, 'servers[1]'],
     ['a name server given by host name and port', { ...bySrv, servers: ['ns.example:53'] }, 'servers[0]'],

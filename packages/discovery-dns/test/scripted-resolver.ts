@@ -76,7 +76,10 @@ export interface DiscoverySetup {
 export const bySrv = { type: 'srv', name: '_actor._tcp.carts' } as const;
 export const byAddress = { type: 'address', name: 'carts', port: 8081 } as const;
 
-export function setUpDiscovery(options: DnsOptions = bySrv): DiscoverySetup {
+export function setUpDiscovery(
+  options: DnsOptions = bySrv,
+  discoveryIntervalMs: number = timing.discoveryIntervalMs,
+): DiscoverySetup {
   const simulation = new Simulation();
   const resolver = new ScriptedResolver();
   const warnings: Warning[] = [];
@@ -85,7 +88,7 @@ export function setUpDiscovery(options: DnsOptions = bySrv): DiscoverySetup {
     warn: (fields: object | string, message?: string) =>
       void warnings.push({ message: String(message), fields: Object(fields) as Warning['fields'] }),
   };
-  const context = { runtime: simulation.runtime('a'), logger, timing };
+  const context = { runtime: simulation.runtime('a'), logger, timing: { ...timing, discoveryIntervalMs } };
   const discovery =
     options.servers === undefined
       ? dns({ ...options, resolver })(context)

@@ -12,7 +12,7 @@ export interface RequestOptions {
   readonly signal: AbortSignal;
   /**
    * How many more times to try all hosts after each of them has failed once.
-   * @defaultValue retriesMax
+   * @defaultValue 2
    */
   readonly retries?: number;
 }
@@ -42,10 +42,10 @@ export class EndpointPool {
     body: (endpoint: EtcdEndpoint) => Promise<T>,
     options: RequestOptions,
   ): Promise<T> {
-    const { signal, retries = this.#settings.retriesMax } = options;
+    const { signal, retries = 2 } = options;
     let cause: unknown;
     for (let round = 0; round <= retries; round += 1) {
-      if (round > 0) await pause(this.#runtime, this.#backoffMs(round), signal);
+      if (round > 0) await pause(this.#runtime, retryDelayMs(round, this.#runtime.random()), signal);
       for (const _ of this.#endpoints) {
         signal.throwIfAborted();
         const index = this.#currentIndex;
@@ -81,9 +81,5 @@ export class EndpointPool {
     this.#endpoints[index]?.reset();
     // A concurrent request may already have moved to the next host.
     if (this.#currentIndex === index) this.#currentIndex = (index + 1) % this.#endpoints.length;
-  }
-
-  #backoffMs(failures: number): number {
-    return retryDelayMs(this.#settings, failures, this.#runtime.random());
   }
 }

@@ -13,7 +13,7 @@ import {
 import type { EtcdEndpoint } from './endpoint.ts';
 import { EndpointPool } from './endpoint-pool.ts';
 import { nodeKey, nodePrefix } from './node-key.ts';
-import { NodeTable } from './node-table.ts';
+import { nodesMax, NodeTable, valueMaxBytes } from './node-table.ts';
 import { encodeNode } from './node-value.ts';
 import { watchNodes } from './node-watch.ts';
 import { etcdOptions, type EtcdSettings } from './options.ts';
@@ -106,13 +106,10 @@ export class EtcdDiscovery implements Discovery {
   async discover(options: { readonly signal?: AbortSignal | undefined } = {}): Promise<readonly NodeInfo[]> {
     options.signal?.throwIfAborted();
     const signal = this.#withStopSignal(options.signal);
-    const { nodesMax } = this.#settings;
     const listing = await this.#endpoints.request(
       'list',
       (endpoint) => endpoint.list(this.#prefix, nodesMax),
-      {
-        signal,
-      },
+      { signal },
     );
     const table = this.#createTable();
     table.reset(listing);
@@ -131,7 +128,6 @@ export class EtcdDiscovery implements Discovery {
       prefix: this.#prefix,
       table: this.#createTable(),
       endpoints: this.#endpoints,
-      settings: this.#settings,
       runtime: this.#context.runtime,
       logger: this.#context.logger,
       signal: this.#withStopSignal(options.signal),
@@ -143,17 +139,16 @@ export class EtcdDiscovery implements Discovery {
    * loss.
    * @throws {@link ActorError} ACTOR_DISCOVERY_UNAVAILABLE if the key could not be written yet, or
    * ACTOR_UNAUTHENTICATED if etcd rejects this client; in both cases the write is retried in the background.
-   * ACTOR_CONFIG_INVALID if the entry exceeds `valueMaxBytes`.
+   * ACTOR_CONFIG_INVALID if the entry is too large.
    */
   async register(node: NodeInfo): Promise<void> {
     this.#stopController.signal.throwIfAborted();
     const { nodeId = this.#context.nodeId } = node;
     const value = encodeNode({ ...node, nodeId });
-    const { valueMaxBytes } = this.#settings;
     if (Buffer.byteLength(value) > valueMaxBytes) {
       throw new ActorError(
         'ACTOR_CONFIG_INVALID',
-        `The node's etcd entry exceeds discovery.valueMaxBytes (${valueMaxBytes} bytes). Shorten the node's metadata or raise the limit.`,
+        `The node's etcd entry exceeds ${valueMaxBytes} bytes. Shorten the node's metadata.`,
         { details: { path: 'metadata', valueMaxBytes } },
       );
     }
@@ -209,7 +204,6 @@ export class EtcdDiscovery implements Discovery {
   }
 
   #createTable(): NodeTable {
-    const { nodesMax, valueMaxBytes } = this.#settings;
     const ignored = (key: string, why: string): void => this.#warnAboutInvalidEntry(key, why);
     return new NodeTable({ prefix: this.#prefix, nodesMax, valueMaxBytes, ignored });
   }

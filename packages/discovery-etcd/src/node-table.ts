@@ -6,6 +6,11 @@ import type { EtcdEntry, EtcdEvent, EtcdListing } from './endpoint.ts';
 import { nodeKey } from './node-key.ts';
 import { decodeNode } from './node-value.ts';
 
+/** The most nodes that are read. Further nodes are ignored, with a warning. */
+export const nodesMax = 10_000;
+/** The largest entry of a node. A larger one is ignored, and registering it fails. */
+export const valueMaxBytes = 16_384;
+
 export interface NodeTableOptions {
   readonly prefix: string;
   readonly nodesMax: number;
@@ -46,8 +51,7 @@ export class NodeTable {
     this.#revision = revision;
     this.#keyCount = count;
     for (const entry of entries) this.#put(entry);
-    if (count > entries.length)
-      this.#options.ignored(this.#options.prefix, 'the number of nodes exceeds nodesMax');
+    if (count > entries.length) this.#options.ignored(this.#options.prefix, 'there are too many nodes');
     const isSame =
       before.size === this.#nodes.size &&
       [...this.#nodes].every(([key, { value }]) => before.get(key)?.value === value);
@@ -89,8 +93,8 @@ export class NodeTable {
 
   #parseEntry({ key, value }: EtcdEntry, isKnown: boolean): NodeInfo | string {
     const { prefix, nodesMax, valueMaxBytes } = this.#options;
-    if (!isKnown && this.#nodes.size >= nodesMax) return 'the number of nodes exceeds nodesMax';
-    if (Buffer.byteLength(value) > valueMaxBytes) return "the entry's value exceeds valueMaxBytes";
+    if (!isKnown && this.#nodes.size >= nodesMax) return 'there are too many nodes';
+    if (Buffer.byteLength(value) > valueMaxBytes) return "the entry's value is too large";
     const node = decodeNode(value);
     if (typeof node === 'string') return node;
     return nodeKey(prefix, node.nodeId ?? '') === key ? node : "the entry's key does not match its nodeId";

@@ -6,15 +6,13 @@ import { ActorError, type Logger, type NodeInfo, type Runtime } from '@actor/cor
 import { pause } from '@actor/core/plugin';
 import type { EtcdEndpoint, EtcdWatch } from './endpoint.ts';
 import type { EndpointPool } from './endpoint-pool.ts';
-import type { NodeTable } from './node-table.ts';
-import type { EtcdSettings } from './options.ts';
+import { nodesMax, type NodeTable } from './node-table.ts';
 import { retryDelayMs } from './timeouts.ts';
 
 export interface NodeWatchOptions {
   readonly prefix: string;
   readonly table: NodeTable;
   readonly endpoints: EndpointPool;
-  readonly settings: EtcdSettings;
   readonly runtime: Runtime;
   readonly logger: Logger;
   readonly signal: AbortSignal;
@@ -56,7 +54,7 @@ class WatchUpdates {
 
 /** Yields the nodes, and again after each change, until the signal aborts. It retries during an outage. */
 export async function* watchNodes(options: NodeWatchOptions): AsyncGenerator<readonly NodeInfo[]> {
-  const { table, settings, runtime, logger, signal } = options;
+  const { table, runtime, logger, signal } = options;
   const updates = new WatchUpdates();
   let failures = 0;
   while (!signal.aborted) {
@@ -82,7 +80,7 @@ export async function* watchNodes(options: NodeWatchOptions): AsyncGenerator<rea
     } finally {
       watch?.cancel();
     }
-    await pause(runtime, retryDelayMs(settings, failures, runtime.random()), signal);
+    await pause(runtime, retryDelayMs(failures, runtime.random()), signal);
   }
 }
 
@@ -103,7 +101,6 @@ async function relistUnlessResumable({
   prefix,
   table,
   endpoints,
-  settings,
   signal,
 }: NodeWatchOptions): Promise<boolean> {
   const { revision } = table;
@@ -115,7 +112,7 @@ async function relistUnlessResumable({
     });
     if (count === table.keyCount) return false;
   }
-  const listing = await endpoints.request('list', (endpoint) => endpoint.list(prefix, settings.nodesMax), {
+  const listing = await endpoints.request('list', (endpoint) => endpoint.list(prefix, nodesMax), {
     signal,
   });
   return table.reset(listing);

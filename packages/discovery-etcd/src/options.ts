@@ -69,32 +69,6 @@ export interface EtcdOptions {
    * @defaultValue 2_000
    */
   readonly requestTimeoutMs?: number | undefined;
-  /**
-   * How many more rounds over all hosts are attempted, with backoff, before `discover` or `register` rejects.
-   * @defaultValue 2
-   */
-  readonly retriesMax?: number | undefined;
-  /**
-   * The delay after the first failure, in milliseconds. It doubles with each further failure, and has jitter.
-   * @defaultValue 100
-   */
-  readonly backoffMinMs?: number | undefined;
-  /**
-   * The longest delay between two attempts, in milliseconds.
-   * @defaultValue 5_000
-   */
-  readonly backoffMaxMs?: number | undefined;
-  /**
-   * The maximum number of nodes to read. Further nodes are ignored, with a warning.
-   * @defaultValue 10_000
-   */
-  readonly nodesMax?: number | undefined;
-  /**
-   * The maximum size of a node's entry, in bytes. Larger entries of other nodes are ignored, and registering
-   * a larger entry fails.
-   * @defaultValue 16_384
-   */
-  readonly valueMaxBytes?: number | undefined;
 }
 
 /** The validated options, with defaults applied. */
@@ -202,24 +176,11 @@ export const etcdOptions: OptionTable<EtcdOptions, 'credentials' | 'auth'> = new
     credentials: { rule: credentialOptions.rule, secret: true, change: 'node' },
     auth: { rule: authOptions.rule, secret: true, change: 'node' },
     requestTimeoutMs: { rule: rules.whole(1, 600_000), default: 2_000, change: 'node' },
-    retriesMax: { rule: rules.whole(0, 1_000), default: 2, change: 'node' },
-    backoffMinMs: { rule: rules.whole(1, 600_000), default: 100, change: 'node' },
-    backoffMaxMs: { rule: rules.whole(1, 600_000), default: 5_000, change: 'node' },
-    nodesMax: {
-      rule: rules.whole(1, 1_000_000),
-      default: 10_000,
-      change: { restart: 'the node table is created with this limit' },
-    },
-    valueMaxBytes: {
-      rule: rules.whole(256, 1_048_576),
-      default: 16_384,
-      change: { restart: 'the node table is created with this limit' },
-    },
   },
   {
     under: 'discovery',
     takesNull: true,
-    together: ({ hosts, credentials, backoffMinMs, backoffMaxMs }) => {
+    together: ({ hosts, credentials }) => {
       const secure = normalizeHosts(hosts).map((one) => one.startsWith('https://'));
       return {
         hosts: new Set(secure).size > 1 && 'must all use the same scheme, either http:// or https://',
@@ -227,7 +188,6 @@ export const etcdOptions: OptionTable<EtcdOptions, 'credentials' | 'auth'> = new
           credentials !== undefined &&
           !secure.includes(true) &&
           'are set, but no host in discovery.hosts uses https://',
-        backoffMaxMs: backoffMaxMs < backoffMinMs && 'must not be less than discovery.backoffMinMs',
       };
     },
   },

@@ -72,7 +72,7 @@ export class Registration {
   }
 
   async #runLoop(): Promise<void> {
-    const { runtime, logger, settings } = this.#options;
+    const { runtime, logger } = this.#options;
     const { signal } = this.#endController;
     let consecutiveFailures = 0;
     while (!signal.aborted) {
@@ -86,7 +86,7 @@ export class Registration {
         const level = consecutiveFailures === 1 ? 'warn' : 'debug';
         logger[level]({ err: error, key: this.key }, 'failed to update the registration in etcd; retrying');
         for (const { reject } of this.#waiters.splice(0)) reject(error);
-        const ms = retryDelayMs(settings, consecutiveFailures, runtime.random());
+        const ms = retryDelayMs(consecutiveFailures, runtime.random());
         await pause(runtime, ms, signal, this.#nextWakeSignal());
       }
     }

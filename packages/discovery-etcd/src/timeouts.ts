@@ -1,19 +1,14 @@
 // The request timeout and the backoff between attempts.
 
 import { ActorError, type Runtime } from '@actor/core';
-import { backoffMs, withTimeout } from '@actor/core/plugin';
+import { backoffMs, withJitter, withTimeout } from '@actor/core/plugin';
 
 /**
  * Returns the delay after `failures` (1 or more) consecutive failures: exponential, with jitter so that nodes
  * don't retry in step.
  */
-export function retryDelayMs(
-  { backoffMinMs, backoffMaxMs }: { readonly backoffMinMs: number; readonly backoffMaxMs: number },
-  failures: number,
-  random: number,
-): number {
-  const fullMs = backoffMs({ minMs: backoffMinMs, maxMs: backoffMaxMs }, failures);
-  return fullMs * (0.5 + random / 2);
+export function retryDelayMs(failures: number, random: number): number {
+  return withJitter(backoffMs({ minMs: 100, maxMs: 5_000 }, failures), random);
 }
 
 export interface RequestTimeoutOptions {

@@ -213,7 +213,7 @@ describe.skipIf(!hasEtcd)('etcd with TLS', () => {
     ['that trusts a different CA', { ...credentials, rootCertificate: new Authority().ca }],
     ['without a client certificate', { rootCertificate: authority.ca }],
   ])('a client %s gets ACTOR_DISCOVERY_UNAVAILABLE', async (_, wrong) => {
-    const options = { hosts: server.url, credentials: wrong, requestTimeoutMs: 500, retriesMax: 0 };
+    const options = { hosts: server.url, credentials: wrong, requestTimeoutMs: 500 };
     expect(await failureOf(nodes.make('a', options).discover())).toMatchObject({
       code: 'ACTOR_DISCOVERY_UNAVAILABLE',
       details: { hosts: [server.url] },

@@ -26,7 +26,7 @@ describe.skipIf(!hasEtcd)('a cluster that uses etcd discovery', () => {
       clusterName: 'shop',
       nodeName,
       transport: tcp({ secret: 'a secret of these tests' }),
-      discovery: etcd({ hosts: server.url, requestTimeoutMs: 30_000, leaseTtlMs: 3_000, backoffMaxMs: 300 }),
+      discovery: etcd({ hosts: server.url, requestTimeoutMs: 30_000, leaseTtlMs: 3_000 }),
       discoveryIntervalMs: 500,
       askTimeoutMs: 120_000,
       stallTimeoutMs: 120_000,

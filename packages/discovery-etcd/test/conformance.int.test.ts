@@ -15,7 +15,7 @@ describe.skipIf(!hasEtcd)('discovery conformance against a real etcd', () => {
   const suite = discoverySuite(async () => {
     const proxy = await OutageProxy.open(server.url);
     const clusterName = `cluster-${(clusters += 1)}`;
-    const make = etcd({ hosts: proxy.url, requestTimeoutMs: 30_000, backoffMinMs: 20, backoffMaxMs: 100 });
+    const make = etcd({ hosts: proxy.url, requestTimeoutMs: 30_000 });
     return {
       ...time,
       listed: [],

@@ -104,7 +104,7 @@ describe.skipIf(!hasEtcd)('a single etcd member', () => {
   });
 
   test('discover times out while etcd is paused, and nodes are listed again after it resumes', async () => {
-    const quick = { hosts: server.url, requestTimeoutMs: 400, retriesMax: 0 };
+    const quick = { hosts: server.url, requestTimeoutMs: 400 };
     await nodes.registered('a', { hosts: server.url });
     const b = nodes.make('b', quick);
     const watcher = new Watcher(b);

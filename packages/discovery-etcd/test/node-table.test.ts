@@ -96,7 +96,7 @@ test('an entry over valueMaxBytes is ignored', () => {
 test('nodes beyond nodesMax are ignored, both in listings and in events', () => {
   const { table, ids, ignored } = make({ nodesMax: 2 });
   table.reset({ revision: 5, count: 3, entries: [entry('a'), entry('b')] });
-  expect(ignored).toEqual([`${prefix}: the number of nodes exceeds nodesMax`]);
+  expect(ignored).toEqual([`${prefix}: there are too many nodes`]);
   table.apply([putEvent(6, entry('c'))]);
   expect(ids()).toEqual(['a', 'b']);
   expect(table.keyCount).toBe(4);

@@ -128,18 +128,18 @@ describe('a request', () => {
 
   test('a request that times out on every host rejects with an error that lists the hosts', async () => {
     const harness = new EtcdHarness();
-    const discovery = harness.make('a', { requestTimeoutMs: 1_000, retriesMax: 1 });
+    const discovery = harness.make('a', { requestTimeoutMs: 1_000 });
     harness.etcd.setMode('silent', ...hosts);
     const startMs = harness.simulation.nowMs;
     const error = await harness.simulation.settle(discovery.discover().catch((each: unknown) => each));
     expect(error).toMatchObject({
       code: 'ACTOR_DISCOVERY_UNAVAILABLE',
-      details: { operation: 'list', hosts, rounds: 2 },
+      details: { operation: 'list', hosts, rounds: 3 },
       cause: { message: 'etcd did not respond within 1000 ms.' },
     });
     const tookMs = harness.simulation.nowMs - startMs;
-    expect(tookMs).toBeGreaterThan(4_000);
-    expect(tookMs).toBeLessThan(4_200);
+    expect(tookMs).toBeGreaterThan(6_000);
+    expect(tookMs).toBeLessThan(6_400);
   });
 
   test('start and discover reject with ACTOR_UNAUTHENTICATED without retries if etcd rejects the client', async () => {

@@ -15,7 +15,7 @@ export const nodeOf = (nodeId: NodeId, port = 8_081): NodeInfo => ({
 });
 
 /** Short delays keep the tests fast. The lease is as short as a busy machine can still renew. */
-const fastTiming = { requestTimeoutMs: 30_000, backoffMinMs: 50, backoffMaxMs: 300, leaseTtlMs: 3_000 };
+const fastTiming = { requestTimeoutMs: 30_000, leaseTtlMs: 3_000 };
 
 export class Nodes {
   readonly #made: EtcdDiscovery[] = [];

@@ -23,11 +23,6 @@ test('every option except hosts has a default', () => {
     credentials: undefined,
     auth: undefined,
     requestTimeoutMs: 2_000,
-    retriesMax: 2,
-    backoffMinMs: 100,
-    backoffMaxMs: 5_000,
-    nodesMax: 10_000,
-    valueMaxBytes: 16_384,
   });
 });
 
@@ -104,14 +99,6 @@ describe('an invalid option is rejected with its path', () => {
     ],
     ['a lease below a second', { hosts, leaseTtlMs: 999 }, 'discovery.leaseTtlMs'],
     ['a timeout of NaN', { hosts, requestTimeoutMs: Number.NaN }, 'discovery.requestTimeoutMs'],
-    [
-      'a backoffMaxMs below backoffMinMs',
-      { hosts, backoffMinMs: 10, backoffMaxMs: 9 },
-      'discovery.backoffMaxMs',
-    ],
-    ['a negative retriesMax', { hosts, retriesMax: -1 }, 'discovery.retriesMax'],
-    ['a nodesMax of 0', { hosts, nodesMax: 0 }, 'discovery.nodesMax'],
-    ['a valueMaxBytes of 0', { hosts, valueMaxBytes: 0 }, 'discovery.valueMaxBytes'],
   ])('%s', (_, options, path) => {
     expect(validationErrors(options)).toEqual([
       expect.stringMatching(new RegExp(`^${path.replace(/[[\]]/g, '\\$&')}`)),
@@ -119,6 +106,8 @@ describe('an invalid option is rejected with its path', () => {
   });
 
   test('one error lists every invalid option', () => {
-    expect(validationErrors({ hosts: [], leaseTtlMs: 0, nodesMax: 0, namespace: '/' })).toHaveLength(4);
+    expect(validationErrors({ hosts: [], leaseTtlMs: 0, requestTimeoutMs: 0, namespace: '/' })).toHaveLength(
+      4,
+    );
   });
 });

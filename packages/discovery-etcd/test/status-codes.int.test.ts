@@ -53,7 +53,7 @@ test.each([
 });
 
 test('a learner as the only host counts as an unavailable etcd', async () => {
-  const discovery = nodes.make('a', { hosts: await learner(FAILED_PRECONDITION), auth, retriesMax: 0 });
+  const discovery = nodes.make('a', { hosts: await learner(FAILED_PRECONDITION), auth });
   await discovery.start();
   expect(await failureOf(discovery.discover())).toMatchObject({ code: 'ACTOR_DISCOVERY_UNAVAILABLE' });
 });

@@ -6,12 +6,10 @@ import { retryDelayMs, withRequestTimeout } from '../src/timeouts.ts';
 const never = new Promise<never>(() => {});
 
 test('the backoff doubles from its minimum to its maximum, and jitter reduces it by up to half', () => {
-  const bounds = { backoffMinMs: 100, backoffMaxMs: 1_000 };
-  const at = (failures: number, random: number) => retryDelayMs(bounds, failures, random);
-  expect([1, 2, 3, 4, 5, 1_000].map((failures) => at(failures, 1))).toEqual([
-    100, 200, 400, 800, 1_000, 1_000,
+  expect([1, 2, 3, 6, 7, 1_000].map((failures) => retryDelayMs(failures, 0))).toEqual([
+    100, 200, 400, 3_200, 5_000, 5_000,
   ]);
-  expect(at(3, 0)).toBe(200);
+  expect(retryDelayMs(3, 1)).toBe(200);
 });
 
 test('a request that never settles rejects on timeout or abort, and leaves no abort listener', async () => {

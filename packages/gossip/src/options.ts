@@ -27,12 +27,6 @@ export interface GossipOptions {
    */
   readonly udp?: Keyring | readonly string[] | undefined;
   /**
-   * The protocol period in milliseconds. Each node probes one member per period, and the other protocol
-   * timeouts scale with it.
-   * @defaultValue the preset's value, or the cluster's `heartbeatIntervalMs` if `preset` is omitted
-   */
-  readonly probeIntervalMs?: number | undefined;
-  /**
    * The maximum number of live members, and also of member tombstones. Further members are not admitted.
    * @defaultValue 20_000
    */
@@ -62,7 +56,7 @@ export interface GossipOptions {
   readonly graceMs?: number | undefined;
 }
 
-type Limits = Omit<ValidatedGossipOptions, 'preset' | 'udp' | 'probeIntervalMs' | 'membersMax'>;
+type Limits = Omit<ValidatedGossipOptions, 'preset' | 'udp' | 'membersMax'>;
 
 export interface ResolvedOptions extends Limits {
   /** The validated options from which the other fields are derived. */
@@ -83,52 +77,49 @@ const udp: OptionRule = (value, show) =>
     ? rules.listOf(secretRule)(value, show)
     : rules.that((one) => one instanceof Keyring, 'a Keyring')(value, show);
 
-export const gossipOptions: OptionTable<GossipOptions, 'preset' | 'udp' | 'probeIntervalMs' | 'membersMax'> =
-  new OptionTable(
-    {
-      preset: {
-        rule: rules.oneOf(...Object.keys(profiles)),
-        change: { restart: 'the preset is applied when the member table is created' },
-      },
-      // Mark the option as secret, because a string passed here by mistake is the secret itself.
-      udp: { rule: udp, secret: true, change: 'node' },
-      probeIntervalMs: { rule: positiveIntegerRule, change: 'node' },
-      membersMax: {
-        rule: positiveIntegerRule,
-        change: { restart: 'the limit is fixed when the member table is created' },
-      },
-      metadataMaxBytes: {
-        rule: positiveIntegerRule,
-        default: 512,
-        change: { restart: 'the limit applies to data that other nodes have already sent' },
-      },
-      valueMaxBytes: {
-        rule: positiveIntegerRule,
-        default: 65_536,
-        change: { restart: 'the limit applies to data that other nodes have already sent' },
-      },
-      entriesMax: {
-        rule: positiveIntegerRule,
-        default: 100_000,
-        change: { restart: 'the value is fixed when the shared state is created' },
-      },
-      graceMs: {
-        rule: positiveIntegerRule,
-        default: 86_400_000,
-        change: { restart: 'the value is fixed when the shared state is created' },
-      },
+export const gossipOptions: OptionTable<GossipOptions, 'preset' | 'udp' | 'membersMax'> = new OptionTable(
+  {
+    preset: {
+      rule: rules.oneOf(...Object.keys(profiles)),
+      change: { restart: 'the preset is applied when the member table is created' },
     },
-    { under: 'gossip' },
-  );
+    // Mark the option as secret, because a string passed here by mistake is the secret itself.
+    udp: { rule: udp, secret: true, change: 'node' },
+    membersMax: {
+      rule: positiveIntegerRule,
+      change: { restart: 'the limit is fixed when the member table is created' },
+    },
+    metadataMaxBytes: {
+      rule: positiveIntegerRule,
+      default: 512,
+      change: { restart: 'the limit applies to data that other nodes have already sent' },
+    },
+    valueMaxBytes: {
+      rule: positiveIntegerRule,
+      default: 65_536,
+      change: { restart: 'the limit applies to data that other nodes have already sent' },
+    },
+    entriesMax: {
+      rule: positiveIntegerRule,
+      default: 100_000,
+      change: { restart: 'the value is fixed when the shared state is created' },
+    },
+    graceMs: {
+      rule: positiveIntegerRule,
+      default: 86_400_000,
+      change: { restart: 'the value is fixed when the shared state is created' },
+    },
+  },
+  { under: 'gossip' },
+);
 
 export type ValidatedGossipOptions = ReturnType<typeof gossipOptions.read>;
 
 /** Derives the protocol settings from the options and the cluster's heartbeat interval. */
 export function resolveOptions(options: ValidatedGossipOptions, timing: Timing): ResolvedOptions {
-  const { preset, udp, probeIntervalMs: configuredIntervalMs, membersMax, ...limits } = options;
+  const { preset, udp, membersMax, ...limits } = options;
   const profile = profiles[preset ?? 'actor'];
-  const defaultIntervalMs = preset === undefined ? timing.heartbeatIntervalMs : profile.probeIntervalMs;
-  const probeIntervalMs = configuredIntervalMs ?? defaultIntervalMs;
+  const probeIntervalMs = preset === undefined ? timing.heartbeatIntervalMs : profile.probeIntervalMs;
   const scale = probeIntervalMs / profile.probeIntervalMs;
   const settings = {
     ...profile,

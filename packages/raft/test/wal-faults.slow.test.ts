@@ -356,15 +356,21 @@ test('a WAL that has lost its directory lock rejects further appends', async () 
 });
 
 describe('WAL limits', () => {
-  test('the WAL rejects an oversized append, groups beyond groupsMax, and appends beyond pendingMaxBytes', async () => {
-    const machine = new Machine(1, { groupsMax: 2, pendingMaxBytes: 3_000 });
+  test('the WAL rejects an oversized append, and groups beyond groupsMax', async () => {
+    const machine = new Machine(1, { groupsMax: 2 });
     const log = await machine.open();
     const large = log.append([{ group: 1, entries: [entry(1, 5_000)] }]);
     expect(await machine.settle(errorCodeOf(large))).toBe('ACTOR_FRAME_TOO_LARGE');
     const groups = log.append([1, 2, 3].map((group) => ({ group, entries: [entry(1)] })));
     expect(await machine.settle(errorCodeOf(groups))).toBe('ACTOR_STORAGE_FULL');
+  });
+
+  test('the WAL rejects appends while 64 MiB are pending', async () => {
+    const machine = new Machine(1, { segmentBytes: 100_000_000 });
+    const log = await machine.open();
+    const data = new Uint8Array(23_000_000);
     const appends = Array.from({ length: 5 }, (_, i) =>
-      errorCodeOf(log.append([{ group: 1, entries: [entry(i + 1, 1_000)] }])),
+      errorCodeOf(log.append([{ group: 1, entries: [{ ...entry(i + 1), data }] }])),
     );
     const codes = await machine.settle(Promise.all(appends));
     expect(codes.slice(0, 2)).toEqual(['none', 'none']);
@@ -375,7 +381,6 @@ describe('WAL limits', () => {
   test.each([
     [{ dir: '' }, 'dir'],
     [{ dir: 'd', segmentBytes: 100 }, 'segmentBytes'],
-    [{ dir: 'd', pendingMaxBytes: 0 }, 'pendingMaxBytes'],
     [{ dir: 'd', groupsMax: 1.5 }, 'groupsMax'],
   ])('fileStorage() throws for the invalid options %j', (options, path) => {
     expect(() => fileStorage(options)).toThrow(

@@ -32,12 +32,6 @@ export interface LmdbStorageOptions {
   /** A dedicated directory on a local disk. It is created if it doesn't exist. */
   readonly dir: string;
   /**
-   * The maximum number of bytes waiting to be written to disk. Further appends are rejected with
-   * ACTOR_STORAGE_FULL, and a single larger append with ACTOR_FRAME_TOO_LARGE.
-   * @defaultValue 67_108_864
-   */
-  readonly pendingMaxBytes?: number | undefined;
-  /**
    * The maximum number of groups.
    * @defaultValue 1_024
    */
@@ -46,12 +40,13 @@ export interface LmdbStorageOptions {
 
 /** The estimated overhead of an entry or a group's metadata record, in bytes. */
 const recordOverheadBytes = 48;
+/** The most bytes that wait to be written to disk, and so also the largest append. */
+const pendingMaxBytes = 67_108_864;
 
 /** @internal */
 export const lmdbStorageOptions: OptionTable<LmdbStorageOptions> = new OptionTable(
   {
     dir: { rule: rules.directory, required: true },
-    pendingMaxBytes: { rule: rules.whole(1), default: 67_108_864 },
     groupsMax: { rule: rules.whole(1, 2 ** 32), default: 1_024 },
   },
   // Accept and ignore `segmentBytes`, so that the options of `fileStorage()` can be passed unchanged.
@@ -94,7 +89,7 @@ export class LmdbStorage implements LogStorage {
 
   /** @internal */
   constructor(context: LmdbStorageContext, options: Complete<LmdbStorageOptions>) {
-    const { dir, pendingMaxBytes, groupsMax } = options;
+    const { dir, groupsMax } = options;
     this.#context = context;
     this.#dir = dir;
     this.directory = `${dir}/${snapshotsDirectory}`;

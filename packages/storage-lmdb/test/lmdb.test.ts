@@ -72,7 +72,6 @@ describe('a log directory', () => {
 
 test.each([
   [{ dir: '' }, 'dir'],
-  [{ dir: 'd', pendingMaxBytes: 0 }, 'pendingMaxBytes'],
   [{ dir: 'd', groupsMax: 1.5 }, 'groupsMax'],
 ])('lmdbStorage rejects the invalid options %j immediately', (options, path) => {
   expect(() => lmdbStorage(options)).toThrow(

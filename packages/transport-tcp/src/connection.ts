@@ -8,11 +8,13 @@ import { type Frame, concatFrames, nextChunk } from './frame.ts';
 import { FrameDecoder, frameKind, headerBytes, writeHeader } from './framing.ts';
 import { LaneQueue } from './lane-queue.ts';
 
+/** A large frame is written in chunks of this size, so that other work can run in between. */
+const chunkBytes = 65_536;
+
 export interface ConnectionOptions {
   readonly runtime: Runtime;
   readonly frameMaxBytes: number;
   readonly queueMaxBytes: number;
-  readonly chunkBytes: number;
 }
 
 export interface ConnectionEvents {
@@ -232,7 +234,7 @@ export class Connection {
   }
 
   #writeLargeFrameChunk(frame: Frame): number {
-    const chunk = nextChunk(frame, this.#oldestFrameBytesWritten, this.#options.chunkBytes);
+    const chunk = nextChunk(frame, this.#oldestFrameBytesWritten, chunkBytes);
     this.#socket.write(chunk);
     this.#oldestFrameBytesWritten += chunk.byteLength;
     if (this.#oldestFrameBytesWritten === headerBytes + frame.byteLength) {

@@ -13,7 +13,8 @@ import type { Connection } from './connection.ts';
 export interface KeepAliveOptions {
   readonly runtime: Runtime;
   readonly keepAliveMs: number;
-  readonly keepAliveMissesMax: number;
+  /** The number of unanswered intervals after which the link is lost. The default is 3. */
+  readonly keepAliveMissesMax?: number;
   /** Returns the number of links that this node has. */
   readonly linkCount: () => number;
 }
@@ -66,7 +67,7 @@ export class KeepAlive {
     options: KeepAliveOptions,
     events: KeepAliveEvents,
   ) {
-    const { runtime, keepAliveMs, keepAliveMissesMax } = options;
+    const { runtime, keepAliveMs, keepAliveMissesMax = 3 } = options;
     this.#events = events;
     this.#runtime = runtime;
     this.#linkCount = options.linkCount;

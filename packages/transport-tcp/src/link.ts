@@ -125,11 +125,10 @@ export class Link {
   }
 
   applyOptions(options: LinkOptions): void {
-    const { keepAliveMs, keepAliveMissesMax } = this.#options;
+    const { keepAliveMs } = this.#options;
     this.#options = options;
     for (const { connection } of this.#lanes.values()) connection.applyOptions(options);
-    const isSame = keepAliveMs === options.keepAliveMs && keepAliveMissesMax === options.keepAliveMissesMax;
-    if (!isSame && this.#state === 'up') this.#startKeepAlive();
+    if (keepAliveMs !== options.keepAliveMs && this.#state === 'up') this.#startKeepAlive();
   }
 
   #startKeepAlive(): void {

@@ -7,12 +7,14 @@ import { ActorError, formatAddress, type NodeAddress, type Runtime } from '@acto
 import { type HelloOutcome, readHello } from './handshake.ts';
 import type { Acceptor, Security } from './security.ts';
 
+/** The most connections from one remote address that have not completed the handshake. */
+const pendingPerAddressMax = 64;
+
 export interface ListenerOptions {
   readonly security: Security;
   readonly runtime: Runtime;
   readonly handshakeTimeoutMs: number;
   readonly pendingMax: number;
-  readonly pendingPerAddressMax: number;
 }
 
 /** The reason why a connection was closed before its hello was read. */
@@ -173,9 +175,7 @@ export class Listener {
 
   #checkPendingLimits(pendingFromAddress: number): RejectReason | undefined {
     if (this.#pendingSockets.size >= this.#options.pendingMax) return 'too-many-pending';
-    return pendingFromAddress >= this.#options.pendingPerAddressMax
-      ? 'too-many-pending-of-address'
-      : undefined;
+    return pendingFromAddress >= pendingPerAddressMax ? 'too-many-pending-of-address' : undefined;
   }
 
   #onSecure(socket: Socket): void {

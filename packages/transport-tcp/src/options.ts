@@ -57,12 +57,6 @@ export interface TcpOptions {
    */
   readonly queueMaxBytes?: number | undefined;
   /**
-   * The size of the chunks in which a large frame is written to its socket, in bytes. Smaller chunks let
-   * other work run sooner.
-   * @defaultValue 65_536 (64 KiB)
-   */
-  readonly chunkBytes?: number | undefined;
-  /**
    * The timeout of an incoming or outgoing handshake, in milliseconds.
    * @defaultValue 5000
    */
@@ -74,26 +68,16 @@ export interface TcpOptions {
    */
   readonly pendingMax?: number | undefined;
   /**
-   * The maximum number of incoming connections from one remote address that have not completed the handshake.
-   * @defaultValue 64
-   */
-  readonly pendingPerAddressMax?: number | undefined;
-  /**
    * The maximum number of links, which is one per connected peer. Further peers are refused.
    * @defaultValue 1024
    */
   readonly linksMax?: number | undefined;
   /**
-   * How long a lane may be silent before it is pinged, in milliseconds. A node with more than 10 links waits
+   * How long a lane may be silent before it is pinged, in milliseconds. The link is lost after three more such intervals. A node with more than 10 links waits
    * proportionally longer for a lane on which it sends nothing, up to 20 times as long.
    * @defaultValue 5000
    */
   readonly keepAliveMs?: number | undefined;
-  /**
-   * The number of keep-alive intervals without a response after which the link is considered lost.
-   * @defaultValue 3
-   */
-  readonly keepAliveMissesMax?: number | undefined;
 }
 
 /** The validated options, with defaults applied. */
@@ -172,13 +156,10 @@ export const tcpOptions: OptionTable<TcpOptions, 'secret' | 'tls'> = new OptionT
       change: { restart: 'peers receive this limit when they connect' },
     },
     queueMaxBytes: { rule: rules.whole(1), default: 16 * 1024 ** 2, change: 'node' },
-    chunkBytes: { rule: rules.whole(1_024, 2 ** 31), default: 64 * 1024, change: 'node' },
     handshakeTimeoutMs: { rule: rules.whole(1, 2 ** 31), default: 5_000, change: 'node' },
     pendingMax: { rule: rules.whole(1, 1_000_000), default: 256, change: 'node' },
-    pendingPerAddressMax: { rule: rules.whole(1, 1_000_000), default: 64, change: 'node' },
     linksMax: { rule: rules.whole(1, 1_000_000), default: 1_024, change: 'node' },
     keepAliveMs: { rule: rules.whole(1, 2 ** 31), default: 5_000, change: 'node' },
-    keepAliveMissesMax: { rule: rules.whole(1, 1_000), default: 3, change: 'node' },
   },
   {
     under: 'transport',

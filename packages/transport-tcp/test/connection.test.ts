@@ -39,14 +39,13 @@ class FakeSocket extends Duplex {
   }
 }
 
-function open(chunkBytes = 4_096) {
+function open() {
   const simulation = new Simulation();
   const pipe = new FakeSocket();
   const options = {
     runtime: simulation.runtime('a'),
     frameMaxBytes: mebibyte,
     queueMaxBytes: 64 * mebibyte,
-    chunkBytes,
   };
   // A Connection uses only the generic stream methods of a socket.
   const socket = pipe as unknown as ConstructorParameters<typeof Connection>[0];
@@ -61,11 +60,11 @@ function controlFrame(kind: number): Buffer {
   return bytes;
 }
 
-test('a large frame is written to the socket in chunks of chunkBytes', async () => {
+test('a large frame is written to the socket in chunks of 64 KiB', async () => {
   const { simulation, pipe, connection } = open();
-  connection.send(Buffer.alloc(10_000));
+  connection.send(Buffer.alloc(140_000));
   await simulation.advance(1);
-  expect(pipe.pieces.map(({ length }) => length)).toEqual([headerBytes, 4_096, 4_096, 1_808]);
+  expect(pipe.pieces.map(({ length }) => length)).toEqual([headerBytes, 65_536, 65_536, 8_928]);
 });
 
 test('a frame with space reserved for its header is written without a copy', async () => {
@@ -74,8 +73,8 @@ test('a frame with space reserved for its header is written without a copy', asy
   const [small, head, tail, large] = [
     withHeaderSpace(50),
     withHeaderSpace(100),
-    Buffer.alloc(5_000, 2),
-    withHeaderSpace(4_097),
+    Buffer.alloc(66_440, 2),
+    withHeaderSpace(65_537),
   ];
   connection.send(new FrameWithHeader(small, undefined));
   await simulation.advance(1);
@@ -89,15 +88,15 @@ test('a frame with space reserved for its header is written without a copy', asy
   expect(pipe.pieces[1]).toBe(head);
   expect(pipe.pieces.map(({ length }) => length)).toEqual([
     ...[headerBytes + 50],
-    ...[headerBytes + 100, 4_096, 904],
-    ...[4_096, headerBytes + 1],
+    ...[headerBytes + 100, 65_536, 904],
+    ...[65_536, headerBytes + 1],
     headerBytes + 110 + headerBytes + 10,
   ]);
   expect(pipe.pieces.map((piece) => piece[headerBytes])).toEqual([1, 1, 2, 2, 1, 1, 1]);
 });
 
 test('a socket under backpressure buffers only one batch of frames, and the remaining queued frames can be taken back intact', async () => {
-  const { simulation, pipe, connection } = open(65_536);
+  const { simulation, pipe, connection } = open();
   for (let number = 0; number < 8; number += 1) connection.send(Buffer.alloc(200_000, number));
   await simulation.advance(1);
   expect(pipe.bytes).toBeLessThan(400_000);

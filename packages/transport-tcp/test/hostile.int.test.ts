@@ -86,7 +86,7 @@ describe('before the hello', () => {
   });
 
   test('connections beyond pendingMax are closed immediately', async () => {
-    const options = { pendingMax: 3, pendingPerAddressMax: 3, handshakeTimeoutMs: 30_000 };
+    const options = { pendingMax: 3, handshakeTimeoutMs: 30_000 };
     const a = await start(options, { nodeId: 'a' });
     const sockets = Array.from({ length: 20 }, () => new RawSocket(a.address));
     await until(() => sockets.filter((socket) => socket.isClosed).length === 17, 'the others to be closed');
@@ -97,9 +97,9 @@ describe('before the hello', () => {
     await until(() => receivedTexts(a).includes('fine'), 'a valid peer to be accepted');
   });
 
-  test('connections from one address beyond pendingPerAddressMax are closed', async () => {
-    const a = await start({ pendingPerAddressMax: 2, handshakeTimeoutMs: 30_000 }, { nodeId: 'a' });
-    const sockets = Array.from({ length: 10 }, () => new RawSocket(a.address));
+  test('connections from one address beyond 64 are closed', async () => {
+    const a = await start({ handshakeTimeoutMs: 30_000 }, { nodeId: 'a' });
+    const sockets = Array.from({ length: 72 }, () => new RawSocket(a.address));
     await until(() => sockets.filter((socket) => socket.isClosed).length === 8, 'the others to be closed');
     expect(a.refusals).toEqual(['too-many-pending-of-address']);
   });
@@ -226,8 +226,8 @@ describe('after the hello', () => {
     expect(receivedTexts(a)).toEqual([]);
   });
 
-  test('an unresponsive peer is disconnected after keepAliveMissesMax intervals', async () => {
-    const a = await start({ keepAliveMs: 20, keepAliveMissesMax: 2 }, { nodeId: 'a' });
+  test('an unresponsive peer is disconnected after three intervals', async () => {
+    const a = await start({ keepAliveMs: 20 }, { nodeId: 'a' });
     const [control] = await rawLink(a.address, 'x');
     await until(() => linkEvents(a).includes('-x#1'), 'link-down');
     expect(control?.received.subarray(0, 5)).toEqual(encodeFrame('', 0, 1));
@@ -236,10 +236,7 @@ describe('after the hello', () => {
   test('a peer that responds to pings stays linked', async () => {
     // Both nodes share one event loop, so a pong takes two turns. On a busy machine, each turn can take a
     // whole interval.
-    const [a, b] = [
-      await start({ keepAliveMs: 10, keepAliveMissesMax: 3 }, { nodeId: 'a' }),
-      await start({}, { nodeId: 'b' }),
-    ];
+    const [a, b] = [await start({ keepAliveMs: 10 }, { nodeId: 'a' }), await start({}, { nodeId: 'b' })];
     sendText(a, b, 'hi');
     await until(() => linkEvents(a).length > 0, 'a link');
     const sinceMs = performance.now();

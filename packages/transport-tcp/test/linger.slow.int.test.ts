@@ -26,7 +26,6 @@ test('a closing link delivers a frame that arrives while the event loop is block
     runtime: systemRuntime(),
     frameMaxBytes: 1_024,
     queueMaxBytes: 1_024,
-    chunkBytes: 1_024,
     keepAliveMs: 60_000,
     keepAliveMissesMax: 2,
     openTimeoutMs: 60_000,

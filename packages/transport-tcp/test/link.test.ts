@@ -9,7 +9,6 @@ test('a destroyed link closes a socket that is added later', () => {
     runtime: new Simulation().runtime('a'),
     frameMaxBytes: 1_024,
     queueMaxBytes: 1_024,
-    chunkBytes: 1_024,
     keepAliveMs: 1_000,
     keepAliveMissesMax: 1,
     openTimeoutMs: 1_000,

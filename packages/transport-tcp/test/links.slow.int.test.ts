@@ -136,7 +136,7 @@ describe('a link', () => {
   });
 
   test('a link stays up if its peer is too busy to respond and cannot be redialed', async () => {
-    const a = await start({ keepAliveMs: 20, keepAliveMissesMax: 1_000 }, { nodeId: 'a' });
+    const a = await start({ keepAliveMs: 2_100 }, { nodeId: 'a' });
     await rawLink(a.address, 'x');
     await until(() => a.failures.length > 3, 'several redials');
     expect(linkEvents(a)).toEqual(['+x#1']);

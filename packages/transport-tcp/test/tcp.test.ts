@@ -25,14 +25,11 @@ describe('tcp()', () => {
     ['transport.tls.ca[1]', { tls: { cert: '', key: '', ca: [ca, ca.slice(0, 99)] } }],
     ['transport.frameMaxBytes', { frameMaxBytes: 10 }],
     ['transport.queueMaxBytes', { queueMaxBytes: Number.NaN }],
-    ['transport.chunkBytes', { chunkBytes: 0.5 }],
     ['transport.handshakeTimeoutMs', { handshakeTimeoutMs: 0 }],
     ['transport.pendingMax', { pendingMax: 0 }],
-    ['transport.pendingPerAddressMax', { pendingPerAddressMax: -1 }],
     ['transport.linksMax', { linksMax: 0 }],
     ['transport.linkMax is not an option', { linkMax: 9 } as object],
     ['transport.keepAliveMs', { keepAliveMs: Infinity }],
-    ['transport.keepAliveMissesMax', { keepAliveMissesMax: 0 }],
     ['transport.advertise.port', { advertise: { port: 70_000 } }],
     ['transport.advertise.host', { advertise: { host: '' } }],
     ['transport.advertise.host', { advertise: { host: 'a.example/b' } }],
@@ -51,7 +48,7 @@ describe('tcp()', () => {
   });
 
   test('one error lists every invalid option', () => {
-    expect(() => tcp({ secret: 'short', chunkBytes: 0, linksMax: 0 })).toThrow(
+    expect(() => tcp({ secret: 'short', queueMaxBytes: 0, linksMax: 0 })).toThrow(
       expect.objectContaining({
         details: expect.objectContaining({
           faults: [expect.any(String), expect.any(String), expect.any(String)],

@@ -11,12 +11,7 @@ export interface RemotingLimits {
   readonly windowMaxBytes: number;
   /** The maximum number of unacknowledged frames with messages per peer. Beyond it, messages to that peer are rejected. */
   readonly windowMaxFrames: number;
-  /**
-   * The maximum bytes of out-of-order frames that are buffered per peer. Further frames are dropped, and the
-   * peer retransmits them.
-   */
-  readonly reorderMaxBytes: number;
-  /** The maximum number of out-of-order frames that are buffered per peer. */
+  /** The maximum number of out-of-order frames that are buffered per peer. Further frames are dropped, and the peer retransmits them. */
   readonly reorderMaxFrames: number;
   /** The size at which a batch is closed, in bytes. A frame exceeds it only by its last envelope. */
   readonly batchMaxBytes: number;
@@ -38,11 +33,6 @@ export interface RemotingLimits {
    * 65,536.
    */
   readonly requestsMax: number;
-  /**
-   * The maximum number of open watches from one peer. Further watches are immediately reported as
-   * `terminated`.
-   */
-  readonly watchesMax: number;
   /** The maximum nesting depth of a received payload. */
   readonly depthMax: number;
   /** The maximum total number of values in a received payload. */
@@ -52,18 +42,17 @@ export interface RemotingLimits {
 /** The limits that can change while a session is open. */
 export type FlowLimits = Pick<
   RemotingLimits,
-  | ('windowMaxBytes' | 'windowMaxFrames' | 'reorderMaxBytes' | 'reorderMaxFrames')
+  | ('windowMaxBytes' | 'windowMaxFrames' | 'reorderMaxFrames')
   | ('ackDelayMs' | 'retransmitMinMs' | 'retransmitMaxMs')
 >;
 
 export function withFlowLimits(limits: RemotingLimits, flow: FlowLimits): RemotingLimits {
-  const { windowMaxBytes, windowMaxFrames, reorderMaxBytes, reorderMaxFrames } = flow;
+  const { windowMaxBytes, windowMaxFrames, reorderMaxFrames } = flow;
   const { ackDelayMs, retransmitMinMs, retransmitMaxMs } = flow;
   return {
     ...limits,
     windowMaxBytes,
     windowMaxFrames,
-    reorderMaxBytes,
     reorderMaxFrames,
     ackDelayMs,
     retransmitMinMs,
@@ -75,7 +64,6 @@ export function withFlowLimits(limits: RemotingLimits, flow: FlowLimits): Remoti
 export const defaultRemotingLimits: RemotingLimits = {
   windowMaxBytes: 8 * 1024 * 1024,
   windowMaxFrames: 1_024,
-  reorderMaxBytes: 16 * 1024 * 1024,
   reorderMaxFrames: 1_024,
   batchMaxBytes: 8 * 1024,
   frameMaxBytes: 64 * 1024 * 1024,
@@ -83,7 +71,6 @@ export const defaultRemotingLimits: RemotingLimits = {
   retransmitMinMs: 200,
   retransmitMaxMs: 5_000,
   requestsMax: 65_536,
-  watchesMax: 1_000_000,
   ...valueLimits,
 };
 

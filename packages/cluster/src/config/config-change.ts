@@ -100,7 +100,7 @@ export function recomputeConfig(
   const defaults = optionDefaultsFor(explicitConfig);
   const all = { ...defaults, ...withoutGaps(explicitConfig), ...withoutGaps(agreed) };
   const { discoveryIntervalMs, maxRetries, retryDelayMs, askTimeoutMs, leaseMs, electionTimeoutMs } = all;
-  const { heartbeatIntervalMs, suspectTimeoutMs, stallTimeoutMs, phiThreshold } = all;
+  const { heartbeatIntervalMs, suspectTimeoutMs, stallTimeoutMs } = all;
   return {
     ...config,
     discoveryIntervalMs,
@@ -112,7 +112,6 @@ export function recomputeConfig(
     heartbeatIntervalMs,
     suspectTimeoutMs,
     stallTimeoutMs,
-    phiThreshold,
     probeTimeoutMs: explicitConfig.probeTimeoutMs ?? config.probeTimeoutMs,
     // The leader timeout must be long enough for one election.
     leaderTimeoutMs: Math.max(all.leaderTimeoutMs ?? 0, electionTimeoutMs),

@@ -34,7 +34,6 @@ export const remotingLimitOptions: OptionTable<Overrides<RemotingLimits>> = new 
   {
     windowMaxBytes: { rule: sizeRule, default: limits.windowMaxBytes, change: 'node' },
     windowMaxFrames: { rule: sizeRule, default: limits.windowMaxFrames, change: 'node' },
-    reorderMaxBytes: { rule: sizeRule, default: limits.reorderMaxBytes, change: 'node' },
     reorderMaxFrames: { rule: sizeRule, default: limits.reorderMaxFrames, change: 'node' },
     batchMaxBytes: { rule: sizeRule, default: limits.batchMaxBytes, change: restartForSessionLimit },
     frameMaxBytes: { rule: sizeRule, default: limits.frameMaxBytes, change: restartForSessionLimit },
@@ -47,7 +46,6 @@ export const remotingLimitOptions: OptionTable<Overrides<RemotingLimits>> = new 
       default: limits.requestsMax,
       change: restartForSessionLimit,
     },
-    watchesMax: { rule: sizeRule, default: limits.watchesMax, change: restartForSessionLimit },
     depthMax: { rule: sizeRule, default: limits.depthMax, change: restartForSessionLimit },
     elementsMax: { rule: sizeRule, default: limits.elementsMax, change: restartForSessionLimit },
   },
@@ -134,7 +132,6 @@ export const configOptions: OptionTable<ClusterConfig, OptionsWithoutFixedDefaul
     heartbeatIntervalMs: { rule: rules.whole(1, heartbeatMaxMs), change: 'node' },
     suspectTimeoutMs: { rule: durationRule, change: 'node' },
     stallTimeoutMs: { rule: durationRule, change: 'node' },
-    phiThreshold: { rule: rules.positive, default: 8, change: 'node' },
     probeTimeoutMs: { rule: probeTimeoutRule, default: 500, change: 'node' },
     maxRetries: { rule: rules.whole(0, 1_000_000), default: 10, change: 'node' },
     retryDelayMs: { rule: durationRule, default: 200, change: 'node' },

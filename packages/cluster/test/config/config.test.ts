@@ -213,13 +213,6 @@ describe('config options', () => {
     expect(world.eventLog('c')).not.toContain('dead d');
   });
 
-  test('a higher phiThreshold delays the suspicion of a silent node', async () => {
-    await world.of('ab', { phiThreshold: 200 });
-    await world.simulation.advance(5_000);
-    world.crash('b');
-    expect(await msUntilEvent('suspect b')).toBeGreaterThan(2_500);
-  });
-
   test('askTimeoutMs applies to an ask that sets no timeout of its own', async () => {
     const a = await world.start('a', { ...withoutSeeds, askTimeoutMs: 700 });
     const startMs = world.simulation.nowMs;

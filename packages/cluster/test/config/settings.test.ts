@@ -215,9 +215,9 @@ describe('reconfigurable settings', () => {
     expect(world.simulation.nowMs - startMs).toBeGreaterThan(9_000);
   });
 
-  test('a longer gossip probe interval delays the detection of a crash', async () => {
+  test('a longer heartbeat interval delays the detection of a crash by gossip', async () => {
     await world.of('ab', { gossip: gossip() });
-    world.node('a').reconfigure({ gossip: { probeIntervalMs: 10_000 } });
+    world.node('a').reconfigure({ heartbeatIntervalMs: 10_000 });
     await world.simulation.advance(1_000);
     const startMs = world.simulation.nowMs;
     world.crash('b');

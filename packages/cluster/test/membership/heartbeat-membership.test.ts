@@ -250,12 +250,12 @@ test('with many dead members, a node redials only the 32 most recent ones, in ro
   expect(harness.dialled).not.toContain('n67');
 });
 
-test('setMetadata() throws for metadata larger than metadataMaxBytes', () => {
-  harness = new Harness({ metadataMaxBytes: 20 });
-  expect(() => harness.membership.setMetadata({ zone: 'x'.repeat(20) })).toThrow(
+test('setMetadata() throws for metadata larger than 4,096 bytes', () => {
+  harness = new Harness();
+  expect(() => harness.membership.setMetadata({ zone: 'x'.repeat(4_096) })).toThrow(
     expect.objectContaining({
       code: 'ACTOR_CONFIG_INVALID',
-      details: expect.objectContaining({ limitBytes: 20 }),
+      details: expect.objectContaining({ limitBytes: 4_096 }),
     }),
   );
   harness.membership.setMetadata({ zone: 'x' });
@@ -263,12 +263,8 @@ test('setMetadata() throws for metadata larger than metadataMaxBytes', () => {
 });
 
 test.each([
-  ['heartbeatIntervalMs', 0.5],
-  ['heartbeatIntervalMs', 100_000],
   ['suspectTimeoutMs', -1],
   ['stallTimeoutMs', 0],
-  ['phiThreshold', Number.NaN],
-  ['membersMax', 0],
 ])('heartbeats() throws when %s is %d', (path, value) => {
   expect(() => heartbeats({ [path]: value })).toThrow(
     expect.objectContaining({
@@ -286,15 +282,6 @@ test('heartbeats() throws when stallTimeoutMs is below suspectTimeoutMs', () => 
     }),
   );
   expect(() => heartbeats({ suspectTimeoutMs: 2_000, stallTimeoutMs: 2_000 })).not.toThrow();
-});
-
-test('the heartbeatIntervalMs option of heartbeats() overrides the cluster’s timing', async () => {
-  harness = new Harness({ heartbeatIntervalMs: 100 });
-  await harness.addMember();
-  harness.sent.length = 0;
-  for (let passedMs = 0; passedMs < 1_000; passedMs += 25) harness.advance(25);
-  expect(harness.sent.filter(({ message }) => message.type === 'heartbeat')).toHaveLength(10);
-  expect(harness.sent[0]?.message).toMatchObject({ intervalMs: 100 });
 });
 
 test('a node warns once that gossip is the better choice when the cluster reaches 30 members', async () => {

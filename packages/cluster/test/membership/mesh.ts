@@ -12,7 +12,6 @@ import type { MembershipMessage } from '../../src/clustering/membership/messages
 
 export const settings: HeartbeatSettings = {
   intervalMs: 500,
-  phiThreshold: 8,
   membersMax: 100,
   suspectTimeoutMs: 1_500,
   stallTimeoutMs: 5_000,

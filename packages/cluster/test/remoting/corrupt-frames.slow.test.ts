@@ -100,7 +100,7 @@ function corrupt(frame: Buffer, changes: Changes): Buffer {
 test('corrupted frames from one member cause no exception, do not affect other nodes’ messages, and produce a limited number of log lines', async () => {
   await fc.assert(
     fc.asyncProperty(frames, async (sent) => {
-      const world = new World({ limits: { requestsMax: 100, watchesMax: 20 } });
+      const world = new World({ limits: { requestsMax: 100 } });
       const [a, b] = await world.pair();
       const c = await world.start('c');
       const got: unknown[] = [];

@@ -255,7 +255,6 @@ describe('public names', () => {
       'leaseMs',
       'maxRetries',
       'metadata',
-      'phiThreshold',
       'port',
       'remoting',
       'retryDelayMs',

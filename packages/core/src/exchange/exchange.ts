@@ -12,13 +12,7 @@ import { Watched, Watching } from './watching.ts';
  * The options of {@link Exchange}.
  * @experimental
  */
-export interface ExchangeOptions extends AskingOptions, ServingOptions {
-  /**
-   * The maximum number of watches that the peer may hold on this side.
-   * @defaultValue 1,000,000
-   */
-  readonly watchesMax?: number | undefined;
-}
+export interface ExchangeOptions extends AskingOptions, ServingOptions {}
 
 /**
  * The requests and watches that are pending in both directions on one connection.
@@ -34,7 +28,7 @@ export class Exchange<To extends Recipient> {
     this.asking = new Asking(line, options);
     this.serving = new Serving(line, options);
     this.watching = new Watching(line);
-    this.watched = new Watched(line, options.watchesMax ?? 1_000_000);
+    this.watched = new Watched(line, 1_000_000);
   }
 
   /**

@@ -90,13 +90,13 @@ type WatchTarget = Pick<Recipient, 'watch' | 'unwatch'>;
  */
 export class Watched {
   readonly #connection: Pick<WatchingLine<Recipient>, 'terminated'>;
-  readonly #watchesMax: number;
+  readonly max: number;
   readonly #watches = new Map<number, { readonly target: WatchTarget; readonly watcher: Watcher }>();
 
   /** @param max - the maximum number of watches. Further watches are answered with `terminated`. */
   constructor(line: Pick<WatchingLine<Recipient>, 'terminated'>, max: number) {
     this.#connection = line;
-    this.#watchesMax = max;
+    this.max = max;
   }
 
   /** The number of watches that the peer holds. */
@@ -107,7 +107,7 @@ export class Watched {
   /** Adds a watch for the peer. A duplicate id is ignored. */
   watch(id: number, target: WatchTarget): void {
     if (this.#watches.has(id)) return;
-    if (this.#watches.size >= this.#watchesMax) return this.#connection.terminated(id);
+    if (this.#watches.size >= this.max) return this.#connection.terminated(id);
     const watcher: Watcher = {
       terminated: () => {
         if (this.#watches.delete(id)) this.#connection.terminated(id);

@@ -45,7 +45,7 @@ const leaveTimeoutMs = 1_000;
  * it to run the membership on a `pluginHost` of your own.
  *
  * @example
- * const createMembership = heartbeats({ heartbeatIntervalMs: 250, stallTimeoutMs: 10_000 });
+ * const createMembership = heartbeats({ stallTimeoutMs: 10_000 });
  * @throws {@link ActorError} ACTOR_CONFIG_INVALID, listing every invalid option.
  */
 export function heartbeats(

@@ -2,17 +2,11 @@
 
 import { optionRules as rules, OptionTable, type SettledOptions } from '@actor/core/plugin';
 import { throwIfInvalid } from '../../config/config-fault.ts';
-import { heartbeatMaxMs } from '../../config/config-rule.ts';
 import type { HeartbeatSettings } from './heartbeat-protocol.ts';
 import type { MessageLimits } from './messages.ts';
 
 /** The options of the heartbeat membership. */
 export interface HeartbeatOptions {
-  /**
-   * The interval between heartbeats to each member, in milliseconds. The maximum is 60,000.
-   * @defaultValue the cluster's `heartbeatIntervalMs`
-   */
-  readonly heartbeatIntervalMs?: number | undefined;
   /**
    * How long a disconnected suspect may stay silent before it is declared dead, in milliseconds.
    * @defaultValue three heartbeat intervals, and at least 1000
@@ -25,46 +19,20 @@ export interface HeartbeatOptions {
    * @defaultValue 5000, or `suspectTimeoutMs` if that is higher
    */
   readonly stallTimeoutMs?: number | undefined;
-  /**
-   * The failure detector's φ value at which a silent peer becomes a suspect. A value of 8 means one false
-   * suspicion in 10⁸ heartbeats of a steady peer.
-   * @defaultValue 8
-   */
-  readonly phiThreshold?: number | undefined;
-  /**
-   * The maximum number of members. Nodes beyond it are not admitted. It also limits how many dead or departed
-   * members are remembered.
-   * @defaultValue 1000
-   */
-  readonly membersMax?: number | undefined;
-  /**
-   * The maximum size of a member's encoded metadata, in bytes.
-   * @defaultValue 4096
-   */
-  readonly metadataMaxBytes?: number | undefined;
 }
+
+/** `membersMax` also limits how many dead or departed members are remembered. */
+const limits: MessageLimits = { membersMax: 1_000, metadataMaxBytes: 4_096 };
 
 /** The heartbeat options with all defaults applied. */
 export type HeartbeatTiming = HeartbeatSettings & MessageLimits;
 
-type OptionsWithoutDefault = 'heartbeatIntervalMs' | 'suspectTimeoutMs' | 'stallTimeoutMs';
+type OptionsWithoutDefault = 'suspectTimeoutMs' | 'stallTimeoutMs';
 
 export const heartbeatOptions: OptionTable<HeartbeatOptions, OptionsWithoutDefault> = new OptionTable(
   {
-    heartbeatIntervalMs: { rule: rules.whole(1, heartbeatMaxMs), change: 'node' },
     suspectTimeoutMs: { rule: rules.positive, change: 'node' },
     stallTimeoutMs: { rule: rules.positive, change: 'node' },
-    phiThreshold: { rule: rules.positive, default: 8, change: 'node' },
-    membersMax: {
-      rule: rules.limit,
-      default: 1_000,
-      change: { restart: 'it sets the size of the member table when that is created' },
-    },
-    metadataMaxBytes: {
-      rule: rules.limit,
-      default: 4_096,
-      change: { restart: 'it limits metadata that other nodes have already sent' },
-    },
   },
   {
     together: ({ suspectTimeoutMs: suspectMs = 0, stallTimeoutMs: stallMs = Infinity }) => ({
@@ -86,12 +54,8 @@ export function checkHeartbeatOptions(options: HeartbeatOptions): ResolvedHeartb
 }
 
 /** Applies the defaults that depend on the cluster's heartbeat interval. */
-export function heartbeatTiming(
-  options: ResolvedHeartbeatOptions,
-  heartbeatIntervalMs: number,
-): HeartbeatTiming {
-  const { heartbeatIntervalMs: intervalMs = heartbeatIntervalMs, ...rest } = options;
-  const { suspectTimeoutMs = Math.max(intervalMs * 3, 1_000) } = rest;
-  const { stallTimeoutMs = Math.max(suspectTimeoutMs, 5_000) } = rest;
-  return { ...rest, intervalMs, suspectTimeoutMs, stallTimeoutMs };
+export function heartbeatTiming(options: ResolvedHeartbeatOptions, intervalMs: number): HeartbeatTiming {
+  const { suspectTimeoutMs = Math.max(intervalMs * 3, 1_000) } = options;
+  const { stallTimeoutMs = Math.max(suspectTimeoutMs, 5_000) } = options;
+  return { ...limits, intervalMs, suspectTimeoutMs, stallTimeoutMs };
 }

@@ -8,11 +8,11 @@ import { setNewest } from '../../primitives/bounded-map.ts';
 
 /** The number of heartbeat intervals that the failure detector samples for each peer. */
 const windowMax = 100;
+/** The φ value at which a silent peer becomes a suspect. It means one false suspicion in 10⁸ heartbeats of a steady peer. */
+const phiThreshold = 8;
 
 export interface LivenessOptions {
   readonly intervalMs: number;
-  /** The φ value at or above which a silent peer becomes a suspect. */
-  readonly phiThreshold: number;
 }
 
 interface PeerLiveness {
@@ -175,7 +175,7 @@ export class LivenessTracker {
   }
 
   #isBelowPhiThreshold(peer: PeerLiveness, nowMs: number): boolean {
-    return peer.detector.phi(nowMs) < this.#options.phiThreshold;
+    return peer.detector.phi(nowMs) < phiThreshold;
   }
 
   #createDetector(expectedMs: number, nowMs: number): PhiAccrual {

@@ -39,12 +39,6 @@ export interface FileStorageOptions {
    */
   readonly segmentBytes?: number | undefined;
   /**
-   * The maximum size of the appends that are queued behind a running sync, in bytes. Further appends fail
-   * with ACTOR_STORAGE_FULL.
-   * @defaultValue 67_108_864
-   */
-  readonly pendingMaxBytes?: number | undefined;
-  /**
    * The maximum number of Raft groups in the log.
    * @defaultValue 1_024
    */
@@ -60,7 +54,6 @@ const clusterNameMaxBytes = 256;
 export const fileStorageOptions: OptionTable<FileStorageOptions> = new OptionTable({
   dir: { rule: rules.directory, required: true },
   segmentBytes: { rule: rules.whole(16_384, 1_024 * bytesPerMebibyte), default: 64 * bytesPerMebibyte },
-  pendingMaxBytes: { rule: rules.whole(1), default: 64 * bytesPerMebibyte },
   groupsMax: { rule: rules.whole(1, 2 ** 32), default: 1_024 },
 });
 
@@ -110,7 +103,7 @@ export class WriteAheadLog implements LogStorage {
     this.#lifecycle = new StorageLife({ open: () => this.#open(), close });
     this.#validator = new LogGate({
       appendMaxBytes: this.appendMaxBytes,
-      pendingMaxBytes: options.pendingMaxBytes,
+      pendingMaxBytes: 64 * bytesPerMebibyte,
       groupsMax: options.groupsMax,
       groups: () => this.#catalog.groups,
       bounds: (group) => this.#catalog.find(group)?.bounds,
