@@ -4,72 +4,51 @@
 import type { StreamOptions } from '@actor/core';
 import { invalidOption } from './options.ts';
 import { createRetryBackoff, request, type RetryBackoff } from './request.ts';
-import type { CallHeader } from './send-queue.ts';
 import type { Session } from './session.ts';
 
 /** An attempt that stays open for this long counts as successful, even if it yields no value. */
 const stableAfterMs = 10_000;
 
-interface AttemptOptions {
-  readonly aheadMax: number;
-  readonly timeoutMs: number;
-  readonly signal: AbortSignal;
-}
-
-/** One request for a stream, and the values that have arrived but have not been read. */
-class StreamAttempt {
-  failure: Error | undefined;
-  readonly #session: Session;
-  readonly #options: AttemptOptions;
-  readonly #buffer: unknown[] = [];
-  #callId: unknown;
-  #takenCount = 0;
-  #hasEnded = false;
-  #wakeReader: (() => void) | undefined;
-
-  constructor(session: Session, target: object, payload: unknown, options: AttemptOptions) {
-    this.#session = session;
-    this.#options = options;
-    void this.#receive(['stream', { ...target, credit: options.aheadMax }], payload);
-  }
-
-  get hasValue(): boolean {
-    return this.#buffer.length > 0;
-  }
-
-  /** True if the reader will get no more values from this attempt. */
-  get isDone(): boolean {
-    return this.#options.signal.aborted || (this.#hasEnded && !this.hasValue);
-  }
-
-  /** Resolves when a value arrives or the request ends. */
-  waitForChange(): Promise<void> {
-    return new Promise((resolve) => {
-      this.#wakeReader = resolve;
-    });
-  }
-
-  take(): unknown {
-    // Granting credit after half of `aheadMax` means that the stream handler doesn't have to pause for it.
-    const half = Math.ceil(this.#options.aheadMax / 2);
-    this.#takenCount += 1;
-    if (this.#takenCount % half === 0) this.#session.sendQueue.credit(this.#callId, half);
-    return this.#buffer.shift();
-  }
-
-  async #receive(header: CallHeader, payload: unknown): Promise<void> {
-    try {
-      await request(this.#session, header, payload, this.#options, (value, callId) => {
-        this.#buffer.push(value);
-        this.#callId = callId;
-        this.#wakeReader?.();
-      });
-    } catch (error) {
-      this.failure = error as Error;
-    }
-    this.#hasEnded = true;
-    this.#wakeReader?.();
-  }
+/**
+ * Requests a stream once. Returns a function that resolves with the next value, or with no value when the request has
+ * ended and its values have been read. After a failure, it rejects instead.
+ */
+function openStream(
+  session: Session,
+  target: object,
+  payload: unknown,
+  aheadMax: number,
+  options: { readonly timeoutMs: number; readonly signal: AbortSignal },
+): () => Promise<unknown[]> {
+  const buffer: unknown[] = [];
+  // Granting credit after half of `aheadMax` means that the stream handler doesn't have to pause for it.
+  const half = Math.ceil(aheadMax / 2);
+  let callId: unknown;
+  let takenCount = 0;
+  let wakeReader: (() => void) | undefined;
+  let hasEnded = false;
+  const ended = request(
+    session,
+    ['stream', { ...target, credit: aheadMax }],
+    payload,
+    options,
+    (value, id) => {
+      buffer.push(value);
+      callId = id;
+      wakeReader?.();
+    },
+  );
+  const onEnd = (): void => {
+    hasEnded = true;
+    wakeReader?.();
+  };
+  ended.then(onEnd, onEnd);
+  return async () => {
+    if (buffer.length === 0 && !hasEnded) await new Promise<void>((resolve) => (wakeReader = resolve));
+    if (buffer.length === 0) await ended;
+    else if (++takenCount % half === 0) session.sendQueue.credit(callId, half);
+    return buffer.splice(0, 1);
+  };
 }
 
 export function stream(
@@ -93,27 +72,27 @@ export function stream(
     try {
       while (!signal?.aborted) {
         const openedMs = nowMs();
-        const attempt = new StreamAttempt(session, { ...target, resumes: resume && 1 }, payload, {
-          aheadMax,
+        const take = openStream(session, { ...target, resumes: resume && 1 }, payload, aheadMax, {
           timeoutMs: Math.max(1, deadlineMs - openedMs),
           signal: controller.signal,
         });
-        while (!attempt.isDone) {
-          if (attempt.hasValue) {
-            retry = undefined;
-            lastValue = attempt.take();
-            yield lastValue;
-          } else await attempt.waitForChange();
+        let failure: Error | undefined;
+        for (;;) {
+          const taken = await take().catch((error: Error) => void (failure = error));
+          if (!taken?.length || controller.signal.aborted) break;
+          retry = undefined;
+          [lastValue] = taken;
+          yield lastValue;
         }
-        if (!attempt.failure || controller.signal.aborted) break;
-        if (!resume) throw attempt.failure;
+        if (!failure || controller.signal.aborted) break;
+        if (!resume) throw failure;
         if (nowMs() - openedMs > stableAfterMs) retry = undefined;
         retry ??= createRetryBackoff(
           session,
           Math.min(deadlineMs, nowMs() + resumeTimeoutMs),
           controller.signal,
         );
-        await retry(attempt.failure);
+        await retry(failure);
         payload = resume(lastValue);
       }
       if (signal?.aborted) throw signal.reason;

@@ -72,7 +72,8 @@ export function usesToJson(value: object, kind: ObjectKind): value is { toJSON(k
     return false;
   if (kind === 'other') return true;
   // A built-in type has an encoding of its own, unless a subclass overrides `toJSON`.
-  return isSubclass(value) && value.toJSON !== (builtInPrototype(value) as Partial<typeof value>).toJSON;
+  const prototypes = prototypesOf(value);
+  return prototypes.length > 1 && value.toJSON !== (prototypes.pop() as Partial<typeof value>).toJSON;
 }
 
 /**
@@ -80,17 +81,10 @@ export function usesToJson(value: object, kind: ObjectKind): value is { toJSON(k
  * @experimental
  */
 export function isSubclass(value: object): boolean {
-  const prototype = prototypeOf(value);
-  return prototype !== Array.prototype && builtInPrototype(value) !== prototype;
+  return prototypeOf(value) !== Array.prototype && prototypesOf(value).length !== 1;
 }
 
 const prototypeOf = (value: object): object | null => Object.getPrototypeOf(value) as object | null;
-
-/** Returns the last prototype before `Object.prototype`, such as `Date.prototype` of the object's own realm. */
-function builtInPrototype(value: object): object {
-  const prototype = prototypeOf(value);
-  return prototype === null || prototypeOf(prototype) === null ? value : builtInPrototype(prototype);
-}
 
 /** Returns the prototype chain up to, but excluding, `Object.prototype`. It is empty for a plain object of any realm. */
 export function prototypesOf(value: object): object[] {
