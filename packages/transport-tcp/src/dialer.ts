@@ -3,7 +3,7 @@
 
 import type { Socket } from 'node:net';
 import { type ActorError, formatAddress, type Logger, type NodeAddress, type Runtime } from '@actor/core';
-import { aboutPeer, type Backoff, backoffMs, type Lane, lanes } from '@actor/core/plugin';
+import { aboutPeer, type Backoff, backoffMs, type Lane, lanes, withJitter } from '@actor/core/plugin';
 import { checkPeer, confirmOutgoing } from './admission.ts';
 import type { CircuitBreaker } from './circuit-breaker.ts';
 import { DialQueue } from './dial-queue.ts';
@@ -285,7 +285,7 @@ export class Dialer {
 
   #retryLater(route: Route, failures: number): void {
     const { runtime, backoff } = this.#options;
-    const delayMs = retryDelayMs(backoff, failures, runtime.random());
+    const delayMs = withJitter(backoffMs(backoff, failures), runtime.random());
     route.setRetryTimer(runtime.after(delayMs, () => this.#dialQueue.add(route)));
   }
 
@@ -312,12 +312,4 @@ export class Dialer {
         "dropped queued frames that exceed the peer's frameMaxBytes",
       );
   }
-}
-
-/**
- * Returns the delay after `failures` (1 or more) consecutive failures. It has jitter, so that the peers of a failed node
- * don't all reconnect at once. `random` is in [0, 1).
- */
-export function retryDelayMs(backoff: Backoff, failures: number, random: number): number {
-  return backoffMs(backoff, failures) * (0.5 + random / 2);
 }

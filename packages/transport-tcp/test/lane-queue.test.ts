@@ -3,7 +3,6 @@ import { expect, test } from 'vitest';
 import { nextChunk } from '../src/frame.ts';
 import { headerBytes } from '../src/framing.ts';
 import { LaneQueue, frameOverheadBytes } from '../src/lane-queue.ts';
-import { retryDelayMs } from '../src/dialer.ts';
 
 test('a queue that holds only empty frames is still bounded', () => {
   const queue = new LaneQueue(10_000);
@@ -52,12 +51,4 @@ test('a long queue keeps its order when its consumed entries are compacted', () 
   const queue = new LaneQueue(100_000_000);
   for (let number = 0; number < 5_000; number += 1) queue.push(new Uint8Array(number));
   for (let number = 0; number < 5_000; number += 1) expect(queue.shift()?.byteLength).toBe(number);
-});
-
-test('the retry delay doubles from its minimum to its maximum, and jitter reduces it by up to half', () => {
-  const backoff = { minMs: 100, maxMs: 1_000 };
-  const waits = (random: number): number[] =>
-    [1, 2, 3, 4, 5, 1_000].map((failures) => retryDelayMs(backoff, failures, random));
-  expect(waits(0)).toEqual([50, 100, 200, 400, 500, 500]);
-  expect(waits(1)).toEqual([100, 200, 400, 800, 1_000, 1_000]);
 });
