@@ -4,7 +4,7 @@
 
 import { Buffer } from 'node:buffer';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import type { AddressInfo, Socket } from 'node:net';
 import type { NodePart, PartContext } from '@actor/cluster';
 import { ActorError, type Authenticate, type Runtime, systemRuntime } from '@actor/core';
 import { trackResponse, whenResponsesSent } from '@actor/core/internal';
@@ -19,14 +19,13 @@ import {
 } from '@actor/core/plugin';
 import { AccessControl, type AdminUser, hasCredentials } from './access.ts';
 import { AuditLog } from './audit-log.ts';
-import { sendStream } from './stream-response.ts';
 import { type AdminResponse, jsonResponse, textResponse } from './response.ts';
 import { type Development, devPortsMax } from './development.ts';
-import { limitConnections } from './connection-limit.ts';
 import { SnapshotCache } from './snapshot-cache.ts';
 import { loadConsolePage } from './page/document.ts';
 import type { PrometheusMetrics } from './prometheus.ts';
-import { type AdminNode, notFound, routes } from './routes.ts';
+import type { AdminNode } from './admin-node.ts';
+import { notFound, routes } from './routes.ts';
 import { WorkflowCounts } from './workflow-counts.ts';
 import { findTokenProblem } from './token.ts';
 
@@ -361,4 +360,66 @@ async function serveHealth(
   // `see` permission or the metrics token.
   const body = maySee ? { live, ready, reasons, warnings } : { live, ready };
   return jsonResponse(body[check] ? 200 : 503, body);
+}
+
+/**
+ * Limits the number of connections to an HTTP server. A new connection evicts an idle one, so that idle
+ * clients can't lock out health checks.
+ *
+ * Limits the server to `max` connections. Above the limit, it closes the connection that has been idle
+ * longest, or the new connection if all others are busy.
+ */
+function limitConnections(server: Server, max: number): void {
+  let openCount = 0;
+  /** The connections with no complete request in progress, longest idle first. */
+  const idle = new Set<Socket>();
+  server.on('connection', (socket: Socket) => {
+    openCount += 1;
+    idle.add(socket);
+    socket.once('close', () => {
+      openCount -= 1;
+      idle.delete(socket);
+    });
+    if (openCount <= max) return;
+    for (const longestIdle of idle) return void longestIdle.destroy();
+  });
+  server.on('request', ({ socket }, response) => {
+    idle.delete(socket);
+    response.once('close', () => {
+      if (!socket.destroyed) idle.add(socket);
+    });
+  });
+}
+
+/** How long a client may accept no data before its connection is closed. */
+const stallMaxMs = 60_000;
+
+/**
+ * Sends a streamed response body with backpressure.
+ *
+ * Sends the chunks, and ends the response. If the stream fails, the connection is closed, so that the client
+ * can't take the body for complete. The stream is always started, so that its cleanup runs. Never rejects.
+ */
+async function sendStream(response: ServerResponse, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+  try {
+    for await (const chunk of chunks) {
+      if (response.destroyed) return;
+      if (!response.write(chunk)) await untilDrainedOrClosed(response);
+    }
+    response.end();
+  } catch {
+    response.destroy();
+  }
+}
+
+function untilDrainedOrClosed(response: ServerResponse): Promise<void> {
+  return new Promise((resolve) => {
+    const timer = systemRuntime().after(stallMaxMs, () => response.destroy());
+    const done = (): void => {
+      timer.cancel();
+      response.off('drain', done).off('close', done);
+      resolve();
+    };
+    response.on('drain', done).on('close', done);
+  });
 }

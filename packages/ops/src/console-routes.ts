@@ -4,14 +4,14 @@
 // are deduplicated by the request id in their `once` field.
 
 import type { IncomingMessage } from 'node:http';
-import type { ClusterManager, ConsoleQuestions } from '@actor/cluster';
+import type { ConsoleQuestions } from '@actor/cluster';
 import { isActorError } from '@actor/core';
 import type { AdminRight, AdminUser } from './access.ts';
+import type { AdminNode } from './admin-node.ts';
 import type { AuditFields, AuditLog, RequestAudit } from './audit-log.ts';
 import { type AdminResponse, jsonResponse, textResponse } from './response.ts';
 import { readJsonBody } from './json-body.ts';
 
-export type ConsoleNode = Partial<Pick<ClusterManager, 'askConsole'>>;
 type RequestName = keyof ConsoleQuestions;
 
 export const consolePermissions: Readonly<Record<RequestName, AdminRight>> = {
@@ -51,7 +51,7 @@ const changeTargets: Partial<Record<RequestName, typeof entityTarget>> = {
 };
 
 export interface ConsoleRequest {
-  readonly node: ConsoleNode;
+  readonly node: AdminNode;
   readonly request: IncomingMessage;
   readonly user: AdminUser;
   readonly audit: RequestAudit;
@@ -70,11 +70,7 @@ export async function handleConsoleRequest(
   context: ConsoleRequest,
 ): Promise<AdminResponse> {
   const { request, user, audit, auditLog, isDevelopment, seenRequestIds } = context;
-  // Require the JSON content type to prevent cross-site request forgery. Browsers send it cross-site only
-  // after a CORS preflight, which this endpoint never approves.
-  if (request.headers['content-type']?.split(';')[0]?.trim().toLowerCase() !== 'application/json')
-    return textResponse(415, 'Send the request with the header "Content-Type: application/json".\n');
-  const read = await readJsonBody(request);
+  const read = await readJsonBody(request, { requiresType: true });
   if ('status' in read) return read;
   const { confirm, once, ...question } = read.body as Readonly<Record<string, unknown>>;
   const permission = consolePermissions[name];
@@ -99,7 +95,6 @@ async function askNode(
   question: object,
   { node, user: { subject, may }, audit, isDevelopment }: ConsoleRequest,
 ): Promise<AdminResponse> {
-  if (node.askConsole === undefined) return textResponse(501, 'This node does not support the console.\n');
   try {
     const response = await node.askConsole(name, { ...question, operator: subject } as never);
     // A call that has failed has status 200 too.

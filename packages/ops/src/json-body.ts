@@ -13,7 +13,12 @@ const bodyMaxBytes = 1024 * 1024;
 
 interface BodyOptions {
   readonly reviver?: (name: string, value: unknown) => unknown;
-  readonly maxBytes?: number | undefined;
+  /**
+   * Requires the JSON content type, to prevent cross-site request forgery. Browsers send it cross-site only after a
+   * CORS preflight, which this endpoint never approves.
+   */
+  readonly requiresType?: boolean;
+  readonly maxBytes?: number;
   /** Completes the sentence "The request body must be". */
   readonly expected?: string;
 }
@@ -21,8 +26,11 @@ interface BodyOptions {
 /** Returns the body, or the response that rejects it. */
 export async function readJsonBody(
   request: IncomingMessage,
-  { reviver, maxBytes = bodyMaxBytes, expected = 'a JSON object' }: BodyOptions = {},
+  { reviver, requiresType, maxBytes = bodyMaxBytes, expected = 'a JSON object' }: BodyOptions = {},
 ): Promise<{ readonly body: object } | AdminResponse> {
+  const type = request.headers['content-type']?.split(';')[0]?.trim().toLowerCase();
+  if (requiresType === true && type !== 'application/json')
+    return textResponse(415, 'Send the request with the header "Content-Type: application/json".\n');
   const chunks: Buffer[] = [];
   let bytes = 0;
   // Read an oversized body to its end, or the client may never receive the response.

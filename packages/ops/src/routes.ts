@@ -1,40 +1,23 @@
 // The routes of the admin endpoint, each with the permission that it requires. The health checks and the
 // console's HTML page are handled in `admin.ts`.
 
-import type { ClusterInspection, Health } from '@actor/cluster';
 import type { AdminRight } from './access.ts';
-import { type BackupNode, handleBackup } from './backup-route.ts';
-import { handleResume, handleUpgrade, type ResumingNode, type UpgradingNode } from './cluster-routes.ts';
-import { type AdminResponse, textResponse } from './response.ts';
-import { changeClusterSettings, changeNodeSettings, type ReconfigurableNode } from './settings-routes.ts';
 import {
-  type ConsoleNode,
-  consolePermissions,
-  type ConsoleRequest,
-  handleConsoleRequest,
-} from './console-routes.ts';
-import { type LeavingNode, handleLeave } from './leave-route.ts';
-import type { SnapshotCache } from './snapshot-cache.ts';
+  changeClusterSettings,
+  changeNodeSettings,
+  handleBackup,
+  handleLeave,
+  handleResume,
+  handleUpgrade,
+} from './cluster-routes.ts';
+import { consolePermissions, type ConsoleRequest, handleConsoleRequest } from './console-routes.ts';
 import type { PrometheusMetrics } from './prometheus.ts';
-import { handleExport, handleImport, type TransferringNode } from './transfer-routes.ts';
-
-/** The methods of a node that the admin endpoint uses. `ClusterManager` implements them. */
-export interface AdminNode
-  extends
-    LeavingNode,
-    ReconfigurableNode,
-    UpgradingNode,
-    ResumingNode,
-    BackupNode,
-    ConsoleNode,
-    TransferringNode {
-  health(): Health;
-  inspectAll(): Promise<ClusterInspection>;
-}
+import { type AdminResponse, textResponse } from './response.ts';
+import type { SnapshotCache } from './snapshot-cache.ts';
+import { handleExport, handleImport } from './transfer-routes.ts';
 
 /** An authorized request, with everything that a route needs to handle it. */
 interface RouteContext extends ConsoleRequest {
-  readonly node: AdminNode;
   readonly snapshots: SnapshotCache;
   readonly metrics: PrometheusMetrics | undefined;
   readonly query: URLSearchParams;
@@ -52,11 +35,11 @@ export interface Route {
 export const routes: Readonly<Record<string, Route>> = {
   'GET /cluster.json': { permission: 'see', handle: serveSnapshot },
   'GET /metrics': { permission: 'see', handle: serveMetrics },
-  'POST /leave': { permission: 'change', handle: ({ node, query }) => handleLeave(node, query) },
+  'POST /leave': { permission: 'change', handle: handleLeave },
   'POST /settings': { permission: 'change', handle: changeNodeSettings },
   'POST /cluster/settings': { permission: 'change', handle: changeClusterSettings },
-  'POST /cluster/upgrade': { permission: 'change', handle: ({ node, query }) => handleUpgrade(node, query) },
-  'POST /cluster/resume': { permission: 'change', handle: ({ node, query }) => handleResume(node, query) },
+  'POST /cluster/upgrade': { permission: 'change', handle: handleUpgrade },
+  'POST /cluster/resume': { permission: 'change', handle: handleResume },
   'POST /backup': { permission: 'backup', handle: handleBackup },
   'POST /export': { permission: 'export', hasOwnAudit: true, handle: handleExport },
   'POST /import': { permission: 'import', hasOwnAudit: true, handle: handleImport },

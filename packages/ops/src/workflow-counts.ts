@@ -4,7 +4,7 @@
 import type { ClusterInspection } from '@actor/cluster';
 import type { Runtime } from '@actor/core';
 import { withTimeout } from '@actor/core/plugin';
-import type { ConsoleNode } from './console-routes.ts';
+import type { AdminNode } from './admin-node.ts';
 import type { WorkflowSnapshot } from './page/snapshot.ts';
 import { isWorkflow, unfinishedStates } from './page/workflows.ts';
 
@@ -13,7 +13,7 @@ const countWaitMaxMs = 500;
 const workflowsMax = 100;
 
 export class WorkflowCounts {
-  readonly #node: ConsoleNode;
+  readonly #node: Pick<AdminNode, 'askConsole'>;
   readonly #runtime: Runtime;
   /** Caches whether each entity type is a workflow. */
   #isWorkflowByType: ReadonlyMap<string, boolean> = new Map();
@@ -23,7 +23,7 @@ export class WorkflowCounts {
   /** True while a count is in progress that includes an entity type that may or may not be a workflow. */
   hasUncheckedTypes = false;
 
-  constructor(node: ConsoleNode, runtime: Runtime) {
+  constructor(node: Pick<AdminNode, 'askConsole'>, runtime: Runtime) {
     this.#node = node;
     this.#runtime = runtime;
   }
@@ -59,13 +59,13 @@ export class WorkflowCounts {
     for (const kind of kinds) {
       const isWorkflowType =
         this.#isWorkflowByType.get(kind) ??
-        (await node.askConsole?.('kind', { kind }).then(isWorkflow, () => undefined));
+        (await node.askConsole('kind', { kind }).then(isWorkflow, () => undefined));
       if (isWorkflowType !== undefined) isWorkflowByType.set(kind, isWorkflowType);
       if (isWorkflowType !== true || snapshots.length === workflowsMax) continue;
       if (!this.#latestCounts.some((workflow) => workflow.kind === kind))
         this.#latestCounts = [...this.#latestCounts, { kind, runs: {} }];
       const counts = unfinishedStates.map(async (state) => {
-        const count = await node.askConsole?.('count', { kind, where: { state } }).catch(() => undefined);
+        const count = await node.askConsole('count', { kind, where: { state } }).catch(() => undefined);
         return [state, count] as const;
       });
       snapshots.push({ kind, runs: Object.fromEntries(await Promise.all(counts)) });

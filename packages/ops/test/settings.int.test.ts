@@ -124,13 +124,8 @@ test('the upgrade command prints the version or the refusal, and status shows th
 
 test('set-cluster lists the nodes that have not applied the change, and exits with code 1', async () => {
   const endpoint = admin({ port: 0, token });
-  await endpoint.start({
-    inspect: () => cluster.inspect(),
-    health: () => cluster.health(),
-    inspectAll: () => cluster.inspectAll(),
-    leave: () => Promise.resolve(),
-    reconfigureCluster: () => Promise.resolve({ version: 7, pending: ['b', 'c'] }),
-  });
+  using _ = vi.spyOn(cluster, 'reconfigureCluster').mockResolvedValue({ version: 7, pending: ['b', 'c'] });
+  await endpoint.start(cluster);
   const result = await runCli(['set-cluster', 'leaseMs=3000'], { ACTOR_OPS_URL: endpoint.url });
   await endpoint.stop();
   expect(result).toEqual({ code: 1, text: expect.stringContaining('have not applied them yet: b, c.') });

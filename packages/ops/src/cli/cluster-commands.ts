@@ -1,13 +1,11 @@
 // Defines the commands that inspect or change the cluster as a whole.
 
 import type { Command } from 'commander';
-import { runBackup, runResume } from './backup.ts';
-import { runLeave, runSet, runSetCluster } from './node-changes.ts';
+import { runBackup, runLeave, runResume, runSet, runSetCluster, runUpgrade } from './cluster-changes.ts';
 import { type Execute, integerParser } from './options.ts';
 import { printRaft, printShards, printStatus, runTop, runWatch } from './reports.ts';
 import { parseSettingChanges } from './setting-arguments.ts';
 import { usageError } from './shell.ts';
-import { runUpgrade } from './upgrade.ts';
 
 const intervalMinMs = 500;
 const settingsHelp = 'NAME=VALUE. Pass secrets and certificates as files: transport.secret=@new.txt,@old.txt';

@@ -19,11 +19,7 @@ import type { BulkChoices } from './options.ts';
 import { listPostponedMessages, retryPostponedMessages } from './postponed-messages.ts';
 import { withReadProgress } from './progress.ts';
 import { exitCode, type Shell } from './shell.ts';
-import { sanitizeText } from './text.ts';
-
-/** Prints the data as JSON with `--json`, and otherwise the lines. */
-const print = ({ isJson, shell }: CommandContext, data: object, lines: readonly string[]): void =>
-  shell.print(`${isJson ? JSON.stringify(data) : lines.map(sanitizeText).join('\n')}\n`);
+import { printResult } from './text.ts';
 
 export async function printOutboxOverview(context: CommandContext): Promise<number> {
   const snapshot = await context.endpoint.fetchSnapshot();
@@ -35,7 +31,7 @@ export async function printOutboxOverview(context: CommandContext): Promise<numb
     }),
     ...deadLetters.map(({ store, count }) => `Store ${store}: ${pluralize(count, 'dead letter')}`),
   ];
-  print(
+  printResult(
     context,
     { backlogs, deadLetters },
     lines.length > 0 ? lines : ['No waiting messages and no dead letters.'],
@@ -50,7 +46,7 @@ export async function printDeadLetters(
 ): Promise<number> {
   const { isJson, endpoint, shell } = context;
   const page = await listDeadLetters(createDeadLetterReader(endpoint, shell), filter, paging);
-  print(
+  printResult(
     context,
     page,
     page.messages.length > 0 ? page.messages.flatMap(formatDeadLetter) : ['No dead letters.'],
@@ -68,7 +64,7 @@ export async function changeDeadLetter(
   const wasFound = await context.endpoint.askConsole(name, { store, messageId, confirm: messageId });
   const done = action === 'retry' ? `Queued ${messageId} for its receiver again.` : `Deleted ${messageId}.`;
   const notFound = `The store of ${store} has no dead letter ${messageId}. It may have been retried or deleted already.`;
-  print(context, { messageId, wasFound }, [wasFound ? done : notFound]);
+  printResult(context, { messageId, wasFound }, [wasFound ? done : notFound]);
   return wasFound ? exitCode.ok : exitCode.problem;
 }
 
@@ -91,7 +87,7 @@ export async function retryAll(
   const matches =
     `${pluralize(messages.length, 'dead letter')}${andWaiting} ${describeDeadLetterFilter(filter)}`.trimEnd();
   if (isDryRun) {
-    print(context, { messages, waiting, isComplete }, [
+    printResult(context, { messages, waiting, isComplete }, [
       ...messages.flatMap(formatDeadLetter),
       ...waiting.map(formatWaitingMessage),
       `Dry run: would retry ${matches}`,
@@ -123,7 +119,7 @@ export async function retryAll(
     result.is === 'failed' ? { id: result.id, why: result.why } : [],
   );
   const skipped = idsWithResult(results, 'skipped').map((id) => ({ id }));
-  print(context, { applied: idsWithResult(results, 'applied'), skipped, failed, isComplete }, [
+  printResult(context, { applied: idsWithResult(results, 'applied'), skipped, failed, isComplete }, [
     ...results
       .filter(({ is }) => is !== 'applied')
       .map((result) => `${result.id}: ${describeRetryResult(result)}`),

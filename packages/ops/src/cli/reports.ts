@@ -1,10 +1,11 @@
 // The commands that show the state of the cluster: `status`, `top`, `watch`, `shards` and `raft`.
 
+import { systemRuntime } from '@actor/core';
+import { pause } from '@actor/core/plugin';
+import type { ShownError } from '@actor/cluster';
 import { raftGroups } from '../page/raft-groups.ts';
-import type { ClusterReport } from '../page/report.ts';
-import type { CommandContext } from './admin-client.ts';
-import { withFailureMessages } from './failure-messages.ts';
-import { pollReports } from './poll.ts';
+import { buildReport, type ClusterReport } from '../page/report.ts';
+import type { AdminClient, CommandContext } from './admin-client.ts';
 import { formatPanel } from './run-table.ts';
 import { CliError, exitCode, type Screen } from './shell.ts';
 import { formatStatus, formatStatusJson } from './status.ts';
@@ -12,6 +13,8 @@ import { raftNodesPanel, shardRows, shardsPanel } from './tables.ts';
 import { colourize, plainOutputFormat, sanitizeText } from './text.ts';
 import { formatTopLines } from './top.ts';
 import { diffReports, type WatchEvent } from './watch-events.ts';
+import type { Finding } from '../page/finding.ts';
+import { actorName } from '../page/format.ts';
 
 export async function printShards({ isJson, endpoint, shell }: CommandContext): Promise<number> {
   const snapshot = await endpoint.fetchSnapshot();
@@ -144,4 +147,73 @@ async function runTopOnTerminal(
     if (cleanups.length > 0) shell.print(leaveAlternateScreen);
   }
   return exitCode.ok;
+}
+
+/**
+ * Polls the cluster for the commands that run continuously, and keeps polling while the admin endpoint is
+ * unavailable.
+ *
+ * Yields a report, or the error, for each poll until the signal aborts.
+ * @throws {@link CliError} if the first poll fails, which usually means a wrong URL or token.
+ */
+async function* pollReports(
+  endpoint: AdminClient,
+  intervalMs: number,
+  signal: AbortSignal,
+): AsyncGenerator<ClusterReport | CliError> {
+  const runtime = systemRuntime();
+  let last: ClusterReport | undefined;
+  while (!signal.aborted) {
+    const startMs = runtime.monotonicMs();
+    try {
+      last = buildReport(await endpoint.fetchSnapshot(), last);
+      yield last;
+    } catch (error) {
+      if (signal.aborted) return;
+      if (last === undefined || !(error instanceof CliError)) throw error;
+      yield error;
+    }
+    const remainingMs = intervalMs - (runtime.monotonicMs() - startMs);
+    await pause(runtime, Math.max(0, remainingMs), signal);
+  }
+}
+
+/**
+ * Adds the error's message to each finding about a failing handler. A snapshot has only the error's name, because
+ * the message may contain user data. Reading it needs the `read` permission, and is audited.
+ */
+async function withFailureMessages(report: ClusterReport, endpoint: AdminClient): Promise<ClusterReport> {
+  const findings = [...report.findings];
+  for (const [index, finding] of findings.entries()) {
+    if (finding.failure === undefined || finding.advice === undefined) continue;
+    try {
+      const error = await findError(finding.failure, endpoint);
+      if (error?.text === undefined) continue;
+      const source = error.actor === finding.failure.actor ? '' : ` of ${actorName(error.actor)}`;
+      findings[index] = {
+        ...finding,
+        advice: `${finding.advice} Message${source}: ${JSON.stringify(error.text)}`,
+      };
+    } catch (error) {
+      if (!(error instanceof CliError)) throw error;
+      findings[index] = {
+        ...finding,
+        advice: `${finding.advice} Its message is unavailable: ${error.message}`,
+      };
+      break;
+    }
+  }
+  return { ...report, findings };
+}
+
+/** Returns the failure, or a similar one if the node has already replaced it with newer ones. */
+async function findError(
+  { protocol, message, actor, error }: NonNullable<Finding['failure']>,
+  endpoint: AdminClient,
+): Promise<ShownError | undefined> {
+  const { errors } = await endpoint.askConsole('errors', { kind: /^entity:\/\/([^/]+)/.exec(actor)?.[1] });
+  const similar = errors.filter(
+    (one) => one.protocol === protocol && one.message === message && one.name === error,
+  );
+  return similar.find((one) => one.actor === actor) ?? similar[0];
 }

@@ -3,7 +3,7 @@
 
 import { type Finding, severityIcons } from '../page/finding.ts';
 import type { Panel, Row } from '../page/panel.ts';
-import type { Screen } from './shell.ts';
+import type { Screen, Shell } from './shell.ts';
 
 /** The maximum line width of the output, and whether it may use colours. */
 export type OutputFormat = Pick<Screen, 'columns' | 'hasColours'>;
@@ -25,6 +25,13 @@ export function colourize(text: string, name: keyof typeof colours, { hasColours
  */
 export const sanitizeText = (text: unknown): string =>
   typeof text === 'string' ? text.replaceAll(/\p{Cc}/gu, '�') : '';
+
+/** Prints the data as JSON with `--json`, and otherwise the lines. */
+export const printResult = (
+  { isJson, shell }: { readonly isJson: boolean; readonly shell: Shell },
+  data: object,
+  lines: readonly string[],
+): void => shell.print(`${isJson ? JSON.stringify(data) : lines.map(sanitizeText).join('\n')}\n`);
 
 /** Escapes the control characters that `JSON.stringify` leaves as they are. JSON stays valid, with the same value. */
 export const escapeHighControls = (text: string): string =>

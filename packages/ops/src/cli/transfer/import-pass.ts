@@ -2,7 +2,6 @@
 
 import type { EntityKey, ImportLine, ImportRequest, ImportResult } from '@actor/cluster';
 import { type FileRecord, lineError } from '@actor/core/internal';
-import { findAbsentReceivers } from './absent-receivers.ts';
 import type { RoutedRecord } from './entity-parts.ts';
 import { ImportTotals } from './import-summary.ts';
 import { ReplyKeys } from './reply-keys.ts';
@@ -122,5 +121,30 @@ export class ImportPass {
     const result = await this.#options.sendBatch(request);
     if (result.problem !== undefined) throw lineError(result.problem.line, result.problem.cause);
     return result;
+  }
+}
+
+const receiversPerRoundMax = 100_000;
+const receiversPerListMax = 1_000;
+
+/**
+ * Finds the receivers of a file's messages that have no `entity` record in it, with bounded memory.
+ *
+ * Yields lists of `type/id`. Each round reads the file twice.
+ */
+async function* findAbsentReceivers(
+  records: () => AsyncIterable<FileRecord>,
+): AsyncIterable<readonly string[]> {
+  for (let [after, isLastRound] = [0, false]; !isLastRound;) {
+    const receivers = new Set<string>();
+    for await (const { receiver, number } of records()) {
+      if (receiver === undefined || number <= after) continue;
+      after = number;
+      if (receivers.add(receiver).size === receiversPerRoundMax) break;
+    }
+    isLastRound = receivers.size < receiversPerRoundMax;
+    for await (const { record, type, id } of records())
+      if (record === 'entity') receivers.delete(`${type}/${id}`);
+    for (const left = [...receivers]; left.length > 0;) yield left.splice(0, receiversPerListMax);
   }
 }
