@@ -3,7 +3,7 @@
 // DNS is unavailable.
 
 import { ActorError, formatAddress, type NodeInfo } from '@actor/core';
-import { backoffMs, type Discovery, pause, type PluginContext } from '@actor/core/plugin';
+import { backoffMs, type Discovery, LogThrottle, pause, type PluginContext } from '@actor/core/plugin';
 import { isIP } from 'node:net';
 import {
   type LookupResult,
@@ -14,7 +14,6 @@ import {
 import { withDeadline, type DeadlineOptions } from './deadline.ts';
 import type { DnsSettings } from './options.ts';
 import type { AddressRecord } from './resolver.ts';
-import { WarningLog } from './warning-log.ts';
 
 /** The upper limit on a record's TTL. Without it, a TTL of one day would hide new nodes for a day. */
 const ttlMaxMs = 60_000;
@@ -47,13 +46,13 @@ export class DnsDiscovery implements Discovery {
   readonly complete = false;
   readonly #settings: DnsSettings;
   readonly #context: DnsContext;
-  readonly #warnings: WarningLog;
+  readonly #warnings: LogThrottle;
   readonly #stopController = new AbortController();
 
   constructor(settings: DnsSettings, context: DnsContext) {
     this.#settings = settings;
     this.#context = context;
-    this.#warnings = new WarningLog(context.logger, context.runtime);
+    this.#warnings = new LogThrottle(context.runtime, 60_000);
   }
 
   /** Sends no query, so that an unavailable name server doesn't prevent the node from starting. */
@@ -99,8 +98,7 @@ export class DnsDiscovery implements Discovery {
     let failures = 0;
     while (!signal.aborted) {
       const answer = await this.#lookup([signal]).catch((error: unknown) => {
-        if (!signal.aborted)
-          this.#warnings.warn('DNS lookup failed; using the last known addresses', { err: error });
+        if (!signal.aborted) this.#warn('DNS lookup failed; using the last known addresses', { err: error });
         return undefined;
       });
       if (signal.aborted) return;
@@ -199,7 +197,7 @@ export class DnsDiscovery implements Discovery {
     const resolveAll = (signal: AbortSignal): Promise<unknown> =>
       Promise.all(Array.from({ length: concurrentTargetLookupsMax }, () => resolvePending(signal)));
     await withDeadline(limits, resolveAll).catch((error: unknown) => {
-      this.#warnings.warn('failed to resolve some targets of the SRV records', { err: error });
+      this.#warn('failed to resolve some targets of the SRV records', { err: error });
     });
     return replaceHostsWithAddresses(answer, found, recordsMax);
   }
@@ -215,25 +213,32 @@ export class DnsDiscovery implements Discovery {
     const failed = outcomes.find((outcome) => outcome.status === 'rejected');
     if (failed === undefined) return records;
     if (records.length === 0) throw failed.reason;
-    this.#warnings.warn('DNS responded for only one address family; set `family` to query only that one', {
+    this.#warn('DNS responded for only one address family; set `family` to query only that one', {
       err: failed.reason,
       name: this.#settings.question.name,
     });
     return records;
   }
 
+  /** Logs each message at most once a minute, so that a long outage doesn't flood the log. Variable data belongs in `fields`. */
+  #warn(message: string, fields: Readonly<Record<string, unknown>>): void {
+    this.#warnings.run(message, (suppressed) =>
+      this.#context.logger.warn({ ...fields, suppressed }, message),
+    );
+  }
+
   #warnAboutDroppedRecords({ ignored, cutOff }: LookupResult): void {
     const { name } = this.#settings.question;
     if (ignored.length > 0) {
       const examples = ignored.slice(0, 3).map((text) => text.slice(0, 100));
-      this.#warnings.warn('ignored DNS records that are not valid node addresses', {
+      this.#warn('ignored DNS records that are not valid node addresses', {
         name,
         ignored: ignored.length,
         examples,
       });
     }
     if (cutOff > 0)
-      this.#warnings.warn('DNS returned too many nodes; the list was truncated', {
+      this.#warn('DNS returned too many nodes; the list was truncated', {
         name,
         cutOff,
         recordsMax,

@@ -9,12 +9,14 @@ import {
   type NodeId,
   type StartOptions,
   type StopOptions,
+  type Timer,
   type Unsubscribe,
 } from '@actor/core';
 import {
   aboutPeer,
   findPeerMismatch,
   type Lane,
+  LaneQueues,
   ListenerList,
   type NodeTraits,
   type PeerIdentity,
@@ -26,7 +28,31 @@ import {
 import type { MemoryEndpoint, MemoryFabric } from './fabric.ts';
 import { MemoryLink } from './link.ts';
 import { memoryOptions } from './options.ts';
-import { Route } from './route.ts';
+
+/**
+ * The state of an address that is being dialed: the failed attempts, the retry timer and the frames queued
+ * until a link is up.
+ */
+class Route {
+  readonly to: NodeAddress;
+  readonly queues: LaneQueues;
+  /** The number of consecutive failed dials. */
+  failures = 0;
+  isEnded = false;
+  retryTimer: Timer | undefined;
+
+  constructor(to: NodeAddress, queueMaxBytes: number) {
+    this.to = to;
+    this.queues = new LaneQueues(queueMaxBytes);
+  }
+
+  /** Stops dialing and drops the queued frames. The result of a dial in progress is ignored. */
+  end(): void {
+    this.isEnded = true;
+    this.retryTimer?.cancel();
+    this.queues.clear();
+  }
+}
 
 type ReceiveListener = (from: PeerIdentity, frame: Uint8Array, lane: Lane) => void;
 type LinkListener = (peer: PeerIdentity, up: boolean) => void;

@@ -16,6 +16,7 @@ import {
   protocol,
   type Protocol,
   stream,
+  type StreamSpec,
   tell,
   type TellSpec,
 } from '@actor/core';
@@ -25,8 +26,8 @@ import { type GatewayContext, randomId } from '../context.ts';
 import type { ConnectToSession } from '../sessions/handshake.ts';
 import { gatewayIdOfSession } from '../sessions/sessions.ts';
 import { Peers } from './peers.ts';
-import { recheckAtPeers, type RecheckSpec } from './remote-recheck.ts';
 import { type TunnelPacket, Tunnel } from './tunnel.ts';
+import type { Limits } from '../limits.ts';
 
 interface TunnelEnd {
   readonly tunnel: string;
@@ -296,5 +297,41 @@ export class Relay {
     };
     this.#clientDisconnectCallbacks.add(disconnect);
     if (this.#isDraining || !this.#tunnels.has(id)) disconnect();
+  }
+}
+
+/**
+ * The message that asks another gateway to recheck a user's permissions. It is a stream that yields one value
+ * when the recheck is done. It is not an ask, because the receiving actor handles asks one at a time and also
+ * forwards the frames of relayed clients. A slow permission check would stall those clients.
+ */
+type RecheckSpec = StreamSpec<string, void>;
+
+type Peer = Pick<ActorRef<Protocol<{ recheck: RecheckSpec }>>, 'address' | 'stream'>;
+
+/**
+ * How long to wait for another gateway to finish a recheck. That gateway may wait five seconds for a
+ * `to` or `allow` call in flight, and then needs up to five more for the recheck itself.
+ */
+const recheckTimeoutMs = 15_000;
+
+/**
+ * Asks the other replicas of a gateway to recheck the permissions of one user.
+ *
+ * Asks all other gateways to recheck the user's permissions, and waits for all of them. If any of them
+ * failed, it then rejects with the first error.
+ */
+async function recheckAtPeers(peers: readonly Peer[], subject: string, limits: Limits): Promise<void> {
+  const results = await Promise.allSettled(peers.map((peer) => recheckAtPeer(peer, subject, limits)));
+  for (const result of results) if (result.status === 'rejected') throw result.reason;
+}
+
+async function recheckAtPeer(peer: Peer, subject: string, limits: Limits): Promise<void> {
+  try {
+    for await (const _ of peer.stream.recheck(subject, { timeoutMs: recheckTimeoutMs }));
+  } catch (cause) {
+    if (isActorError(cause, 'ACTOR_ASK_TIMEOUT'))
+      limits.recordHit('relayRecheckMs', { max: recheckTimeoutMs, subject });
+    throw cause;
   }
 }

@@ -3,16 +3,15 @@
 
 import type { ClusterManager, EntityCheck, EntityCheckRequest } from '@actor/cluster';
 import { systemRuntime } from '@actor/core';
-import type { ReplayedRun } from '@actor/core/internal';
+import { kindOfValue, type ReplayedRun } from '@actor/core/internal';
 import type { Rehearsal } from './context.ts';
 import { addCount, DataChanges } from './data-changes.ts';
 import type { ExportedEntity } from './entity-reserve.ts';
 import { toImportRequest } from './export-sample.ts';
-import { compareWithInitial, type FieldIssue, findLostValues } from './field-check.ts';
 import { describeError, keyOf } from './findings.ts';
 import { openStates } from './outcomes.ts';
 import type { RehearsalData } from './report.ts';
-import type { ValuePair } from './value-pairs.ts';
+import { asFields, depthMax, forEachLeaf, joinPath, type ValuePair } from './value-pairs.ts';
 
 type Data = NonNullable<EntityCheck['data']>;
 
@@ -255,4 +254,54 @@ function addFailures(result: EntityCheck, { type, id, version }: ExportedEntity,
     const message = `The reminder "${name}" can't be delivered: ${why}`;
     findings.add({ kind: 'reminder', type, id, at, code, message });
   }
+}
+
+/** A place in an entity's data that the new code may not expect. */
+interface FieldIssue {
+  readonly kind: 'missing-field' | 'changed-type' | 'lost-value';
+  /** Such as `wallet.coins` or `items[].price`. */
+  readonly path: string;
+  /** Describes the value that was found, such as `NaN` or `string instead of number`. */
+  readonly found: string;
+  /** True for a top-level field. For a lost value, true unless it is an `undefined` that the initial state doesn't rule out. */
+  readonly isCertain: boolean;
+}
+
+/**
+ * Finds the values that a deploy would lose: by comparing a state with the initial state, and the result of a migration
+ * or of the run with its input. It does no I/O.
+ *
+ * Returns the fields that the initial state has at any depth, and that `state` lacks or has with another type.
+ */
+function compareWithInitial(state: unknown, initial: unknown, path = '', depth = 0): FieldIssue[] {
+  const [actual, expected] = [kindOfValue(state), kindOfValue(initial)];
+  if (depth > depthMax || [actual, expected].some((type) => ['null', 'undefined', 'opaque'].includes(type)))
+    return [];
+  if (actual !== expected)
+    return [{ kind: 'changed-type', path, found: `${actual} instead of ${expected}`, isCertain: depth <= 1 }];
+  const fields = asFields(state) ?? {};
+  return Object.entries(asFields(initial) ?? {}).flatMap(([name, part]): FieldIssue[] =>
+    part === undefined || Object.hasOwn(fields, name)
+      ? compareWithInitial(fields[name], part, joinPath(path, name), depth + 1)
+      : [{ kind: 'missing-field', path: joinPath(path, name), found: 'nothing', isCertain: depth === 0 }],
+  );
+}
+
+/** Returns the paths with an `undefined`, `NaN` or invalid date that neither the earlier data nor the initial state has. */
+function findLostValues(pair: ValuePair): FieldIssue[] {
+  const issues = new Map<string, FieldIssue>();
+  const earlier = new Set<string>();
+  forEachLeaf(pair, ({ path, before, after, initial }) => {
+    const [had, found, declared] = [before, after, initial].map((slot) => slot.map(describeLoss)[0]);
+    if (had !== undefined) earlier.add(`${had} ${path}`);
+    if (found === undefined || found === declared) return;
+    const isCertain = after[0] !== undefined || (initial[0] ?? null) !== null;
+    issues.set(`${found} ${path}`, { kind: 'lost-value', path, found, isCertain });
+  });
+  return [...issues].flatMap(([key, issue]) => (earlier.has(key) ? [] : issue));
+}
+
+function describeLoss(value: unknown): string | undefined {
+  if (value === undefined || Number.isNaN(value)) return String(value);
+  return kindOfValue(value) === 'date' && Number.isNaN(Number(value)) ? 'an invalid date' : undefined;
 }
