@@ -18,6 +18,7 @@ async function arrivesWhole(bytes: number): Promise<boolean> {
     runtime: node.runtime,
     logger: silentLogger,
     chunkBytes: 20_000,
+    writtenBytes: () => 0,
     capture: () => ({ key, configuration: Uint8Array.of(1), view }),
   });
   const fetch = async (request: Uint8Array): Promise<Uint8Array> =>
