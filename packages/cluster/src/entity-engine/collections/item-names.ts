@@ -17,7 +17,9 @@ const keyMaxBytes = 256;
 
 export const replyGeneration: string = '00'.repeat(8);
 
-export const hashEntityKey = (entityKey: string): string => queuePosition(entityKey).slice(0, 16);
+/** Returns 8 bytes in hexadecimal. They are copied, because a slice would keep the whole hash in each loaded entity. */
+export const hashEntityKey = (entityKey: string): string =>
+  Buffer.from(queuePosition(entityKey), 'latin1').toString('latin1', 0, 16);
 
 /** Returns the key of a collection's item that was appended as the given number, starting at 1. */
 export const appendedKeyOf = (count: number): string => String(count).padStart(16, '0');

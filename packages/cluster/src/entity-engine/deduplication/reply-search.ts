@@ -18,6 +18,8 @@ interface UnscannedWindow {
   readonly rest?: ItemRange;
 }
 
+const noWindows: readonly UnscannedWindow[] = [];
+
 export class ReplySearch {
   readonly #filters: KeyWindows;
   readonly #context: Context;
@@ -51,7 +53,7 @@ export class ReplySearch {
     const expiredMs = keyPolicy.clock.earliestMs();
     if (this.#unscanned === undefined) {
       const { windows, values } = await replyWindows.lookUp(items, { entity, hashes, expiredMs });
-      this.#unscanned = windows.map((dueMs) => ({ dueMs }));
+      this.#unscanned = windows.length === 0 ? noWindows : windows.map((dueMs) => ({ dueMs }));
       return values;
     }
     this.#unscanned = this.#unscanned.filter(({ dueMs }) => dueMs > expiredMs);

@@ -92,7 +92,7 @@ export class StoredReplies {
   readonly #context: StoredRepliesContext;
   readonly #entityKey: string;
   readonly #items: StateItems;
-  readonly #names: ItemNames;
+  readonly #entityHash: string;
   readonly #lookups = new KeyLookups<readonly EncodedItem[]>();
   /** The replies whose write has not finished, by deduplication key. */
   #unwritten: Map<string, readonly EncodedItem[]> | undefined;
@@ -102,16 +102,21 @@ export class StoredReplies {
   readonly #windows: KeyWindows;
   /** The last ask for which `find` found no stored reply. Its handler runs next. */
   #newAsk: Readonly<Record<'receipt' | 'hash' | 'request' | 'user', string>> | undefined;
-  readonly #cleanups = new WindowCleanups();
+  /** Undefined until a reply is named by its entity. */
+  #cleanups: WindowCleanups | undefined;
 
   constructor(context: StoredRepliesContext, entityKey: string, items: StateItems) {
     this.#context = context;
     this.#entityKey = entityKey;
     this.#items = items;
-    const hash = hashEntityKey(entityKey);
-    this.#names = new ItemNames({ hash }, replyGeneration);
-    this.#search = new ReplySearch(context, hash);
+    this.#entityHash = hashEntityKey(entityKey);
+    this.#search = new ReplySearch(context, this.#entityHash);
     this.#windows = new KeyWindows(context.keyPolicy);
+  }
+
+  /** The names of the replies that are named by their entity. They are rarely needed, so no entity retains them. */
+  get #names(): ItemNames {
+    return new ItemNames({ hash: this.#entityHash }, replyGeneration);
   }
 
   /** Returns the hash of a key if it is the last one for which `find` has found no reply. */
@@ -229,13 +234,14 @@ export class StoredReplies {
       items.push({ name: nameOf(dueMs, hash), value: bytes });
       if (keyOnly !== undefined) items.push({ name: nameOf(keyDueMs, shortenKeyHash(hash)), value: keyOnly });
     }
-    const cleanups = this.#cleanups.plan(ownWindows, this.#names, runtime, keyPolicy.sharedWindows);
+    if (ownWindows.length > 0) this.#cleanups ??= new WindowCleanups();
+    const cleanups = this.#cleanups?.plan(ownWindows, this.#names, runtime, keyPolicy.sharedWindows);
     return {
       items,
-      send: cleanups.send,
+      send: cleanups?.send ?? [],
       windowsListed: listings.length === 0 ? undefined : Promise.all(listings),
       onStored: () => {
-        cleanups.onStored();
+        cleanups?.onStored();
         const receipts = replies.map(({ receipt }) => receipt);
         this.#lookups.invalidate(receipts);
         if (this.#newAsk !== undefined && receipts.includes(this.#newAsk.receipt)) this.#newAsk = undefined;
