@@ -49,4 +49,11 @@ describe('tick timing', () => {
       tickMs: 15,
     });
   });
+
+  test('a heartbeat interval above a third of the election timeout is rejected', () => {
+    const options = resolveOptions({ storage, heartbeatIntervalMs: 400 });
+    expect(() => toTickTiming(options, defaultTiming)).toThrow(
+      'at most a third of the election timeout (1000 ms)',
+    );
+  });
 });

@@ -1,12 +1,20 @@
 import type { test as nodeTest } from 'node:test';
 import { defineApp } from '@actor/cluster';
 import { ask, durable, type Interceptor, protocol } from '@actor/core';
-import { expect, expectTypeOf, test, vi } from 'vitest';
+import { expect, expectTypeOf, onTestFinished, test, vi } from 'vitest';
 import { testCluster } from '../src/index.ts';
 
 const counter = durable(protocol('counter', { add: ask<void, number>(), hang: ask() }), {
   state: () => ({ total: 0 }),
   on: { add: ({ state }) => (state.total += 1), hang: async () => new Promise<void>(() => {}) },
+});
+
+// This test comes first, because a process warns only once about each option.
+test("a cluster passes no unknown option, whose warning would appear in the application's tests", async () => {
+  const emitWarning = vi.spyOn(process, 'emitWarning');
+  onTestFinished(() => emitWarning.mockRestore());
+  await testCluster({ host: defineApp((cluster) => cluster.entities(counter)) }, async () => {});
+  expect(emitWarning).not.toHaveBeenCalled();
 });
 
 test("the nodes have the application's config", async () => {

@@ -28,7 +28,7 @@ describe('proposals', () => {
   });
 
   test('every node applies a proposal promptly, without waiting for a heartbeat or another proposal', async () => {
-    const world = await World.running('abc', { electionTimeoutMs: 3_000 });
+    const world = await World.running('abc', { heartbeatIntervalMs: 300 });
     const { nodeId } = await world.leader();
     await world.propose(nodeId, 'one');
     const isEverywhere = (): boolean =>
