@@ -40,7 +40,7 @@ export interface TotalsTable<E> extends OrderedTable<E> {
 /** The keys of one entity type whose rows have the same field and index names. @experimental */
 export interface KeyGroup extends TableEntry<RowShape & { readonly size: number }> {
   /** The entity type. A table needn't store it. */
-  readonly kind?: string;
+  readonly kind?: string | undefined;
 }
 
 /** The tables that hold a store's index. @experimental */

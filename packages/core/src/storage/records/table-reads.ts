@@ -48,7 +48,7 @@ export const tableReads = (open: () => TableReader): StoreReads => ({
  */
 export function takePage<E>(
   entries: Iterable<E>,
-  { limit, maxBytes = Infinity }: { readonly limit: number; readonly maxBytes?: number },
+  { limit, maxBytes = Infinity }: { readonly limit: number; readonly maxBytes?: number | undefined },
   sizeOf?: (entry: E) => number,
 ): { readonly page: readonly E[]; readonly hasMore: boolean } {
   const page: E[] = [];
