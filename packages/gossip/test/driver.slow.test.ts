@@ -112,7 +112,7 @@ test('oversized or unserializable metadata, values, keys and events are rejected
   expectRejected(() => node.setMetadata({ about: 'x'.repeat(600) }));
   expectRejected(() => node.map('m').set('k', 'x'.repeat(70_000)));
   expectRejected(() => node.map('m').set('k'.repeat(256), 1));
-  expectRejected(() => gossip({ probeInterval: 5 } as GossipOptions));
+  expectRejected(() => gossip({ grace: 5 } as GossipOptions));
   expectRejected(() => node.emit('é'.repeat(128), 1));
   expectRejected(() => node.emit('e', 'x'.repeat(700)));
   expectRejected(() => node.counter('c').add(0.5));
