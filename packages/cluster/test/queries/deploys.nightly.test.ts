@@ -280,6 +280,26 @@ test('a build slows down but continues while its node is busy, and speeds up aft
   expect(await staleKeys('total')).toEqual([]);
 });
 
+test('a build leaves a half-busy node its spare time for a minute after a deploy, and then speeds up', async () => {
+  await fill(await deploy(), 900);
+  const putRow = delayRowWrites(200);
+  await deploy(byTotal);
+  const runtime = world.seats.get('a')?.runtime;
+  const countRowsIn = async (durationMs: number): Promise<number> => {
+    putRow.mockClear();
+    for (let elapsedMs = 0; elapsedMs < durationMs; elapsedMs += 20) {
+      runtime?.work(12);
+      await advance(20);
+    }
+    return putRow.mock.calls.length;
+  };
+  expect(await countRowsIn(5_000)).toBeLessThan(100);
+  await countRowsIn(50_000);
+  expect(await staleKeys('total')).not.toEqual([]);
+  await countRowsIn(20_000);
+  expect(await staleKeys('total')).toEqual([]);
+});
+
 test('a query that is rejected because its list is being built reads no states', async () => {
   await fill(await deploy(), 700);
   delayRowWrites(5_000);

@@ -14,7 +14,7 @@ import {
   type StoredState,
 } from '@actor/core/plugin';
 import { outsideAsyncContext } from '../../primitives/async-context.ts';
-import { pauseAfterStep } from './build-pause.ts';
+import type { BuildPacer } from './build-pacer.ts';
 import { idOf } from '../../primitives/state-key.ts';
 import { fitsRowSizeLimit, isSameValue, type IndexDefinition } from '../indexes/index-definition.ts';
 import { checksumOf, stateVersionsInStamps, versionOfStamp, withoutStamps } from '../indexes/row-stamp.ts';
@@ -32,6 +32,7 @@ export interface IndexBuilderOptions extends TypeContext {
   readonly index: IndexDefinition;
   readonly rows: StoredRows;
   readonly store: StateIndex;
+  readonly pacer: BuildPacer;
   /**
    * Notifies the entity, if it is active, that its row is about to be rewritten. Resolves with false if the
    * row must not be written now.
@@ -222,7 +223,7 @@ export class IndexBuilder {
       if (at > 0 && !(await mayContinue())) return false;
       const startMs = runtime.monotonicMs();
       await this.#writeRows(keys.slice(at, at + rowsPerStep), errors);
-      await pauseAfterStep(runtime, runtime.monotonicMs() - startMs, signal);
+      await this.#options.pacer.pauseAfterStep(runtime.monotonicMs() - startMs, signal);
     }
     await pause(runtime, batchPauseMs, signal);
     return true;

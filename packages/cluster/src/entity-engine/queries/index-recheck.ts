@@ -3,12 +3,10 @@
 // computes all rows again, slowly, and writes those that differ. Only such a change starts a pass, so two application
 // versions can't keep each other busy.
 
-import { hash } from 'node:crypto';
 import { pause } from '@actor/core/plugin';
 import { outsideAsyncContext } from '../../primitives/async-context.ts';
 import { completesWithin } from '../../primitives/shutdown.ts';
 import { idOf } from '../../primitives/state-key.ts';
-import { pauseAfterStep } from './build-pause.ts';
 import type { IndexBuilderOptions } from './index-builder.ts';
 import { isUnindexable, staleRowsMax } from './stored-rows.ts';
 
@@ -62,15 +60,10 @@ export class IndexRecheck {
     this.#stopping.abort();
   }
 
-  #describeMembers(): string {
-    const names = this.#options.members().map(({ nodeId, incarnation }) => `${nodeId} ${incarnation}`);
-    return hash('sha256', names.toSorted().join(), 'hex').slice(0, 16);
-  }
-
   async #run(): Promise<void> {
     const { signal } = this.#stopping;
     for (let checked: string | undefined; !signal.aborted;) {
-      const members = this.#describeMembers();
+      const members = this.#options.pacer.describeMembers();
       if (members !== checked) checked = undefined;
       await pause(this.#options.runtime, membersPollMs, signal);
       if (checked === undefined && (await this.#pass(members))) checked = members;
@@ -79,11 +72,11 @@ export class IndexRecheck {
 
   /** Resolves with true if the pass is complete or belongs to another node, and with false if the members have changed. */
   async #pass(members: string): Promise<boolean> {
-    const { runtime, logger, store, type, claim } = this.#options;
+    const { runtime, logger, store, type, claim, pacer } = this.#options;
     const { signal } = this.#stopping;
     let isPartial = this.#cursor !== undefined;
     let corrected = 0;
-    while (!signal.aborted && this.#describeMembers() === members)
+    while (!signal.aborted && pacer.describeMembers() === members)
       try {
         const startMs = runtime.monotonicMs();
         const keys = await store.keys(type, { limit: rowsPerStep, after: this.#cursor });
@@ -95,7 +88,7 @@ export class IndexRecheck {
           return true;
         }
         if (this.#cursor === undefined) isPartial = false;
-        await pauseAfterStep(runtime, runtime.monotonicMs() - startMs, signal);
+        await pacer.pauseAfterStep(runtime.monotonicMs() - startMs, signal);
         if (corrected === 0) await pause(runtime, stepPauseMs, signal);
       } catch (error) {
         logger.debug({ err: error }, 'failed to check the index; retrying');
