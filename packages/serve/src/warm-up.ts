@@ -1,4 +1,4 @@
-// Delays the readiness of a node that joins a busy cluster. Such a node takes over its entities at once, but is slow
+// Delays the readiness of a node that joins a busy cluster. Such a node soon takes over its entities, but is slow
 // until it has loaded them and V8 has optimized its code. If it were ready by then, a rolling deploy would stop the
 // next node, and soon only slow nodes would be left.
 

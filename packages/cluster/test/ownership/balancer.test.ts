@@ -110,6 +110,19 @@ test.each([
 });
 
 test.each([
+  ['waits for the end of its start', 0.01, 1, false],
+  ['moves after two measurements', 0.01, 2, true],
+  ['moves at once if the shards have little load', 0.001, 1, true],
+])('when a node joins, a busy shard %s', (_, shardLoad, number, isAllowed) => {
+  const nodes = [
+    { load: 0.91, shards: 90 },
+    { load: 0, shards: 0, report: { number, busyKinds: [] } },
+  ];
+  const { loadAdvisor } = placementOf(nodes, { load: 0, shards: 0, wasHeard: false }, shardLoad);
+  expect(loadAdvisor.allowsCountBalancingMove('cart', 0, 0, 1)).toBe(isAllowed);
+});
+
+test.each([
   [0.17, 0.2, 0.21],
   [0.3, 0.32, 0.33],
 ])('lightly loaded shards are spread evenly over nodes with the similar loads %f, %f and %f', (...loads) => {

@@ -36,6 +36,7 @@ interface LoadTotals {
 
 /** A shard that appears in no report for this many intervals counts as idle. */
 const intervalsUntilShardIdle = 6;
+const startIntervalCount = 2;
 const warmUpIntervalCount = 6;
 /** The host id that is recorded for a shard whose load was estimated instead of measured on a host. */
 const noHost = -1;
@@ -52,6 +53,11 @@ export class HostLoads {
   /** Returns the host's load, or undefined if the host hasn't reported yet. */
   loadOf(host: number): Readonly<HostLoad> | undefined {
     return this.#hosts.get(host);
+  }
+
+  /** Returns true while a host that has just started loads its code and catches up with the log. */
+  isStarting(host: number): boolean {
+    return (this.#hosts.get(host)?.number ?? 0) < startIntervalCount;
   }
 
   /** Returns true during a host's first measurements, while its code is being compiled and its entities are loading. */

@@ -82,9 +82,9 @@ export class Balancer implements LoadAdvisor {
     // Ignore a report whose host id belongs to another node or incarnation. An unknown host id is accepted,
     // because the host's registration may be newer than this copy of the table.
     if (host !== undefined && (host.nodeId !== nodeId || host.incarnation !== incarnation)) return new Set();
-    const isFirst = this.#loads.loadOf(id) === undefined;
+    const wasStarting = this.#loads.isStarting(id);
     this.#loads.recordReport(id, report, runtime.monotonicMs());
-    return isFirst ? this.#takeDeferredEntityTypes() : new Set();
+    return wasStarting ? this.#takeDeferredEntityTypes() : new Set();
   }
 
   /**
@@ -136,12 +136,13 @@ export class Balancer implements LoadAdvisor {
     if (source !== undefined && target?.busyKinds.has(type) === false && !this.#isInCooldown(type, number)) {
       const cost = loads.shardLoadOnHost(type, number, from);
       const lightLoad = lightLoadThreshold(this.#options.rules);
-      // Moving an idle shard relieves no host, and takes time that a new one needs for the busy shards.
-      const isAllowed =
-        cost === 0
-          ? !loads.isWarmingUp(to) || loads.totalShardLoad <= lightLoad
-          : loads.hostLoadWithShard(type, number, to) <= Math.max(lightLoad, source.load - cost);
-      if (isAllowed) return true;
+      // In a busy cluster, the calls of a shard would wait for a host's start, and the other hosts are still catching up
+      // on the restart. Moving an idle shard relieves no host, and takes time that a new one needs for the busy shards.
+      const isTooEarly =
+        loads.totalShardLoad > lightLoad && (cost === 0 ? loads.isWarmingUp(to) : loads.isStarting(to));
+      const fits =
+        cost === 0 || loads.hostLoadWithShard(type, number, to) <= Math.max(lightLoad, source.load - cost);
+      if (fits && !isTooEarly) return true;
     }
     this.#deferredEntityTypes.add(type);
     return false;
