@@ -17,7 +17,12 @@ interface Node {
 type LostNode = Node & { readonly wasHeard: boolean };
 
 /** Returns the input of a placement after each node has reported its load. All shards have the same load. */
-function placementOf(nodes: readonly Node[], lost: LostNode, shardLoad: number) {
+function placementOf(
+  nodes: readonly Node[],
+  lost: LostNode,
+  shardLoad: number,
+  simulation = new Simulation(),
+) {
   const all = [...nodes, lost];
   const kind = { name: 'cart', shards: all.reduce((sum, { shards }) => sum + shards, 0), where: {} };
   const owners = all.flatMap(({ shards }, id) => Array.from({ length: shards }, () => id));
@@ -31,7 +36,7 @@ function placementOf(nodes: readonly Node[], lost: LostNode, shardLoad: number) 
       shards: () => shards,
     },
     rules: { minLoad: 0.25, intervalMs: 5_000 },
-    runtime: new Simulation().runtime('a'),
+    runtime: simulation.runtime('a'),
     logger: new LogRecorder().logger,
     moves: { add() {} },
   });
@@ -111,7 +116,7 @@ test.each([
 
 test.each([
   ['waits for the end of its start', 0.01, 1, false],
-  ['moves after two measurements', 0.01, 2, true],
+  ['moves at once if the node is new only to the leader', 0.01, 2, true],
   ['moves at once if the shards have little load', 0.001, 1, true],
 ])('when a node joins, a busy shard %s', (_, shardLoad, number, isAllowed) => {
   const nodes = [
@@ -120,6 +125,26 @@ test.each([
   ];
   const { loadAdvisor } = placementOf(nodes, { load: 0, shards: 0, wasHeard: false }, shardLoad);
   expect(loadAdvisor.allowsCountBalancingMove('cart', 0, 0, 1)).toBe(isAllowed);
+});
+
+test('the start of a node is over after ten seconds, also without another report, and its shards are placed then', async () => {
+  const simulation = new Simulation();
+  const nodes = [
+    { load: 0.91, shards: 90 },
+    { load: 0, shards: 0, report: { number: 0, busyKinds: [] } },
+  ];
+  const { loadAdvisor, hosts } = placementOf(
+    nodes,
+    { load: 0, shards: 0, wasHeard: false },
+    0.01,
+    simulation,
+  );
+  await simulation.advance(9_000);
+  loadAdvisor.planIfDue(hosts);
+  expect(loadAdvisor.allowsCountBalancingMove('cart', 0, 0, 1)).toBe(false);
+  await simulation.advance(1_100);
+  expect([...loadAdvisor.planIfDue(hosts)]).toEqual(['cart']);
+  expect(loadAdvisor.allowsCountBalancingMove('cart', 0, 0, 1)).toBe(true);
 });
 
 test.each([

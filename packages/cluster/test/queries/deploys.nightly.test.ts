@@ -300,6 +300,18 @@ test('a build leaves a half-busy node its spare time for a minute after a deploy
   expect(await staleKeys('total')).toEqual([]);
 });
 
+test('a half-busy node builds at full speed after a deploy if a query needs the list', async () => {
+  await fill(await deploy(), 900);
+  delayRowWrites(200);
+  const orders = await deploy(byTotal);
+  await expect(settle(orders.count({ where: { total: 3 } }))).rejects.toThrow('is being built');
+  for (let elapsedMs = 0; elapsedMs < 20_000; elapsedMs += 20) {
+    world.seats.get('a')?.runtime.work(12);
+    await advance(20);
+  }
+  expect(await staleKeys('total')).toEqual([]);
+});
+
 test('a query that is rejected because its list is being built reads no states', async () => {
   await fill(await deploy(), 700);
   delayRowWrites(5_000);

@@ -18,6 +18,7 @@ interface HostRecord extends HostLoad {
   shards: readonly ShardLoad[];
   reportedAtMs: number;
   changedMs: number;
+  readonly startedAtMs: number;
 }
 
 export interface ShardRecord {
@@ -36,7 +37,10 @@ interface LoadTotals {
 
 /** A shard that appears in no report for this many intervals counts as idle. */
 const intervalsUntilShardIdle = 6;
-const startIntervalCount = 2;
+/** The time in which a new host loads its code and catches up with the log. */
+const startMs = 10_000;
+/** A host whose first report has this number or a higher one is new only to this leader. */
+const startedReportNumber = 2;
 const warmUpIntervalCount = 6;
 /** The host id that is recorded for a shard whose load was estimated instead of measured on a host. */
 const noHost = -1;
@@ -55,9 +59,9 @@ export class HostLoads {
     return this.#hosts.get(host);
   }
 
-  /** Returns true while a host that has just started loads its code and catches up with the log. */
-  isStarting(host: number): boolean {
-    return (this.#hosts.get(host)?.number ?? 0) < startIntervalCount;
+  /** Returns the time at which the start of a host is over. */
+  startedAtMs(host: number): number {
+    return this.#hosts.get(host)?.startedAtMs ?? Infinity;
   }
 
   /** Returns true during a host's first measurements, while its code is being compiled and its entities are loading. */
@@ -105,6 +109,7 @@ export class HostLoads {
       shards: [],
       reportedAtMs: nowMs,
       changedMs: -Infinity,
+      startedAtMs: number < startedReportNumber ? nowMs + startMs : nowMs,
     };
     this.#hosts.set(id, host);
     host.busyKinds = new Set(busyKinds);

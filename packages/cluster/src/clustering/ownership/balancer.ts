@@ -59,6 +59,8 @@ export class Balancer implements LoadAdvisor {
   readonly #deferredEntityTypes = new Set<string>();
   readonly #moveReasons = new WeakMap<Move, MoveReason>();
   #lastPlannedAtMs = -Infinity;
+  /** The end of the first start for which a move waits. */
+  #retryAtMs = Infinity;
   #isEnabled = false;
   #hosts = { ids: '', sinceMs: 0, areSettled: false };
 
@@ -82,9 +84,9 @@ export class Balancer implements LoadAdvisor {
     // Ignore a report whose host id belongs to another node or incarnation. An unknown host id is accepted,
     // because the host's registration may be newer than this copy of the table.
     if (host !== undefined && (host.nodeId !== nodeId || host.incarnation !== incarnation)) return new Set();
-    const wasStarting = this.#loads.isStarting(id);
+    const isFirst = this.#loads.loadOf(id) === undefined;
     this.#loads.recordReport(id, report, runtime.monotonicMs());
-    return wasStarting ? this.#takeDeferredEntityTypes() : new Set();
+    return isFirst ? this.#takeDeferredEntityTypes() : new Set();
   }
 
   /**
@@ -98,7 +100,8 @@ export class Balancer implements LoadAdvisor {
     this.#isEnabled =
       rules.minLoad < Infinity && hosts.every((host) => host.tellsLoad === true || host.kinds.length === 0);
     this.#trackHosts(hosts, nowMs);
-    if (nowMs - this.#lastPlannedAtMs < rules.intervalMs) return new Set();
+    if (nowMs - this.#lastPlannedAtMs < rules.intervalMs)
+      return nowMs < this.#retryAtMs ? new Set() : this.#takeDeferredEntityTypes();
     this.#lastPlannedAtMs = nowMs;
     this.#loads.refreshEstimates(table.hosts, nowMs, rules.intervalMs);
     for (const [key, { untilMs, forMs }] of this.#cooldowns)
@@ -138,8 +141,10 @@ export class Balancer implements LoadAdvisor {
       const lightLoad = lightLoadThreshold(this.#options.rules);
       // In a busy cluster, the calls of a shard would wait for a host's start, and the other hosts are still catching up
       // on the restart. Moving an idle shard relieves no host, and takes time that a new one needs for the busy shards.
+      const isStarting = this.#options.runtime.monotonicMs() < loads.startedAtMs(to);
       const isTooEarly =
-        loads.totalShardLoad > lightLoad && (cost === 0 ? loads.isWarmingUp(to) : loads.isStarting(to));
+        loads.totalShardLoad > lightLoad && (cost === 0 ? loads.isWarmingUp(to) : isStarting);
+      if (isStarting) this.#retryAtMs = Math.min(this.#retryAtMs, loads.startedAtMs(to));
       const fits =
         cost === 0 || loads.hostLoadWithShard(type, number, to) <= Math.max(lightLoad, source.load - cost);
       if (fits && !isTooEarly) return true;
@@ -215,6 +220,7 @@ export class Balancer implements LoadAdvisor {
   #takeDeferredEntityTypes(): ReadonlySet<string> {
     const deferred = new Set(this.#deferredEntityTypes);
     this.#deferredEntityTypes.clear();
+    this.#retryAtMs = Infinity;
     return deferred;
   }
 

@@ -114,7 +114,7 @@ export class StoredReplies {
     this.#windows = new KeyWindows(context.keyPolicy);
   }
 
-  /** The names of the replies that are named by their entity. They are rarely needed, so no entity retains them. */
+  /** The names of the replies that are named by their entity. Creating them for each use saves memory. */
   get #names(): ItemNames {
     return new ItemNames({ hash: this.#entityHash }, replyGeneration);
   }

@@ -37,12 +37,16 @@ export class BuildPacer {
     return description;
   }
 
-  /** Pauses for as long as the step took, and repeats that while other work keeps the event loop busy. */
-  async pauseAfterStep(stepMs: number, signal: AbortSignal): Promise<void> {
+  /**
+   * Pauses for as long as the step took, and repeats that while other work keeps the event loop busy.
+   * @param isAwaited - true if queries need the work, which then doesn't wait for the cluster to recover
+   */
+  async pauseAfterStep(stepMs: number, signal: AbortSignal, isAwaited = false): Promise<void> {
     const { runtime } = this.#context;
     this.describeMembers();
     const nowMs = runtime.monotonicMs();
-    const loadMax = nowMs - this.#members.sinceMs < recoveryMs ? recoveringBusyLoad : busyLoad;
+    const isRecovering = nowMs - this.#members.sinceMs < recoveryMs;
+    const loadMax = isRecovering && !isAwaited ? recoveringBusyLoad : busyLoad;
     const endMs = nowMs + Math.min(pausesPerStepMax * stepMs, pauseMaxMs);
     while (runtime.monotonicMs() < endMs && !signal.aborted) {
       const start = readClocks(runtime);

@@ -77,6 +77,7 @@ export class IndexBuilder {
   readonly #stopping = new AbortController();
   #isBuildRequested = false;
   #isRunning = false;
+  #isAwaited = false;
   #isRecheckDue = false;
   #isRecheckScheduled = false;
   #loggedUnindexedCount = 0;
@@ -93,6 +94,12 @@ export class IndexBuilder {
     if (this.#isRunning) return;
     this.#isRunning = true;
     void outsideAsyncContext(this.#options.runtime, () => this.#runBuilds());
+  }
+
+  /** Starts an index build because a query has found stale rows. */
+  buildForQuery(): void {
+    this.#isAwaited = true;
+    this.build();
   }
 
   /**
@@ -143,7 +150,7 @@ export class IndexBuilder {
         await pause(runtime, backoffMs, signal);
       }
     }
-    this.#isRunning = false;
+    this.#isRunning = this.#isAwaited = false;
     this.scheduleUnindexedRecheck();
   }
 
@@ -223,7 +230,7 @@ export class IndexBuilder {
       if (at > 0 && !(await mayContinue())) return false;
       const startMs = runtime.monotonicMs();
       await this.#writeRows(keys.slice(at, at + rowsPerStep), errors);
-      await this.#options.pacer.pauseAfterStep(runtime.monotonicMs() - startMs, signal);
+      await this.#options.pacer.pauseAfterStep(runtime.monotonicMs() - startMs, signal, this.#isAwaited);
     }
     await pause(runtime, batchPauseMs, signal);
     return true;

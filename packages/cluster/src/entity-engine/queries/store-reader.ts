@@ -105,7 +105,7 @@ export class StoreReader {
     }
     const ask = (range: IndexRange) => store.find(range, { limit, descending });
     const { hits, computed } = await this.#readIndexRange(list, plan, coverage, ask);
-    if (plan.isOfIncompleteRows === true && hits.length > 0) this.#rowsAndBuilder.builder.build();
+    if (plan.isOfIncompleteRows === true && hits.length > 0) this.#rowsAndBuilder.builder.buildForQuery();
     return computed.length === 0 ? hits : mergeHits([hits, computed], descending, limit);
   }
 
@@ -126,7 +126,7 @@ export class StoreReader {
       const answer = await ask(range);
       const { behind } = answer;
       const isTooMany = behind.length > staleRowsMax;
-      if (isTooMany || behind.some((key) => !rows.unindexedKeys.has(key))) builder.build();
+      if (isTooMany || behind.some((key) => !rows.unindexedKeys.has(key))) builder.buildForQuery();
       // Only the stamp shows that a row lacks the sort key of a sparse list on purpose.
       const mayUseUnstamped = (): boolean =>
         range === stamped && range.isSparse !== true && !rows.isIndexUnreliable(list);
