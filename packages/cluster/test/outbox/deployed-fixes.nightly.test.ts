@@ -101,11 +101,14 @@ test('constant restarts neither use up the attempts nor postpone the last one', 
   expect(incident.tries.get('bad0')).toBeGreaterThan(40);
   expect(incident.rings.length).toBeGreaterThan(40);
   expect([incident.returned, await incident.reminders()]).toMatchObject([[], [{ failures: 9 }]]);
-  await restartUntil(44 * minuteMs);
+  await restartUntil(43 * minuteMs);
   expect([incident.returned, await incident.reminders()]).toMatchObject([
     [['bad0', 1]],
     [{ failures: 10, dueMs: undefined }],
   ]);
+  // Each restart gives a failed reminder one extra attempt.
+  await restartUntil(44 * minuteMs);
+  expect(await incident.reminders()).toMatchObject([{ failures: 11, dueMs: undefined }]);
 });
 
 test('a receiver that is activated again on the same node gives no extra attempt', async () => {

@@ -46,7 +46,8 @@ describe.each([
         while (!cluster.node('c').health().reasons.join().includes('copying')) await cluster.sleep(10);
         await cluster.expectNoOutage(async () => {
           await cluster.sleep(500);
-          expect(cluster.ownedShards('c')).toBe(0);
+          // The returning node's own copy of the shard table may still be behind.
+          expect(cluster.ownedShards('a') + cluster.ownedShards('b')).toBe(12);
           await cluster.untilCopied('c');
         });
         expect(cluster.ownedShards('c')).toBe(4);
