@@ -158,9 +158,9 @@ test('an evicted node holds no lease until it has registered again', async () =>
       await simulation.advance(5);
     }
   expect(await measure(follower.holdsLease)).toBeLessThan(4_000);
-  expect(leader.hosts()).toContain(follower.name);
-  // A node that is not involved reads the log at most every 20 ms.
-  expect(await measure(() => other.hosts()?.includes(follower.name) === true)).toBeLessThan(100);
+  // The node has written its registration itself. The others, including the leader, read the log at most every 20 ms.
+  const isKnown = () => [leader, other].every((node) => node.hosts()?.includes(follower.name) === true);
+  expect(await measure(isKnown)).toBeLessThan(100);
 });
 
 test('an eviction that a failover of the database loses does not return the lease', async () => {

@@ -286,7 +286,8 @@ test.each([
   const before = server.counts.identify;
   server.status = status;
   await simulation.advance(60_000);
-  expect((server.counts.identify - before) / 3).toBeCloseTo(count, 0);
+  // A pause starts when the previous read has ended, so the minute's last read may come just after it.
+  expect(Math.ceil((server.counts.identify - before) / 3)).toBe(count);
   expect([unready(), ofStores(warnings), warnings.filter((text) => text.includes('identify'))]).toEqual([
     [],
     [],

@@ -37,7 +37,8 @@ test(
         { wh: days * 2 * readingsPerDay, alerts: 0 },
       ]);
       assert.deepEqual(charges.map(({ tenant }) => tenant).toSorted(), tenants);
-      // From day 23, each device holds its last 1,000 keys. The size then only varies with the time of the snapshots.
-      assert.ok(Math.max(...sizes.slice(27)) < 1.02 * Math.max(...sizes.slice(22, 27)), sizes.join(' '));
+      // From day 23, each device holds its last 1,000 keys. Replies expire twice a week, so the size then repeats weekly.
+      for (let day = 29; day < days; day += 1)
+        assert.ok((sizes[day] ?? Infinity) < 1.02 * (sizes[day - 7] ?? 0), sizes.join(' '));
     }),
 );
