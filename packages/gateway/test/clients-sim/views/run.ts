@@ -43,7 +43,7 @@ export async function runViewSeed(seed: number, counts: Counts): Promise<void> {
       // Shorter intervals would spend most of the run on heartbeats.
       heartbeatIntervalMs: 500,
       electionTimeoutMs: 1_500,
-      ...(scenario.hasRaft && { consensus }),
+      ...(scenario.hasRaft ? { consensus } : { enableConsensus: false }),
       ...(scenario.hasInterceptors && { interceptors: [tagTenant] }),
     },
     outside: (simulation) => void (run = new Run(new Shared(simulation, scenario, counts))),
