@@ -32,6 +32,7 @@ export interface NodesOptions {
   /** Starts the nodes in maintenance mode, which an import needs. */
   readonly maintenance?: boolean;
   readonly interceptors?: readonly Interceptor[] | undefined;
+  readonly leaseMs?: number | undefined;
 }
 
 export class Nodes {
@@ -71,7 +72,7 @@ export class Nodes {
       maintenance: this.#options.maintenance,
       interceptors: this.#options.interceptors,
       // The nodes of a cluster share one event loop here, and Raft renews a lease only if its turns are short.
-      leaseMs: this.#options.backend === 'raft-cluster' ? 8_000 : 2_000,
+      leaseMs: this.#options.leaseMs ?? (this.#options.backend === 'raft-cluster' ? 8_000 : 2_000),
       // After this timeout, requests fail at once instead of waiting for a slow election.
       leaderTimeoutMs: 150_000,
       stallTimeoutMs: 150_000,

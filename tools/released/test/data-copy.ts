@@ -116,7 +116,13 @@ export type OpenCopy = ReturnType<typeof open>;
 export function open(
   fixture: Fixture,
   backend: Backend,
-  options: { afterMs: number; isSameServer: boolean; hasWrongStore?: true; interceptors?: Interceptor[] },
+  options: {
+    afterMs: number;
+    isSameServer: boolean;
+    hasWrongStore?: true;
+    interceptors?: Interceptor[];
+    leaseMs?: number;
+  },
 ) {
   let deployment: Deployment;
   let node: AppNode;
@@ -133,6 +139,7 @@ export function open(
       hasTheater: fixture.observed.theater !== undefined,
       store: options.hasWrongStore && createEmptyStore(),
       interceptors: options.interceptors,
+      leaseMs: options.leaseMs,
     });
     node = await deployment.startAll();
     // A restored PostgreSQL database starts paused.

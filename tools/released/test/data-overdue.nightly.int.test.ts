@@ -16,6 +16,9 @@ function testThreeDaysLater(fixture: Fixture, backend: Backend, release: string)
   const copy = open(fixture, backend, {
     afterMs: 3 * dayMs,
     isSameServer: false,
+    // All copies work off their timers at once, in one event loop. A lost lease would repeat handlers and drop
+    // `afterCommit` callbacks, and these tests count both.
+    leaseMs: 15_000,
   });
   const { node, callNames, waitForCall, read, job, result, keyBeforeCrash } = copy;
 
