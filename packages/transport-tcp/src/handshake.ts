@@ -1,7 +1,7 @@
 // Reads the handshake message (hello) from a socket, and performs the handshake of one outgoing connection.
 // The callers choose the timeouts.
 
-import type { Socket } from 'node:net';
+import { type Socket, SocketAddress } from 'node:net';
 import { ActorError, formatAddress, type NodeAddress, type NodeId, type Runtime } from '@actor/core';
 import { decodeHello, encodeHello, type Hello, type HelloResult, type RefusalReason } from './hello.ts';
 import { dialError, type Security, unreachableError } from './security.ts';
@@ -87,7 +87,9 @@ export function attemptConnection(
     });
   };
   try {
-    socket = security.dial(to, onSecure);
+    // `connect` checks the port only after it has created a handle, which it then never closes.
+    const { port } = new SocketAddress({ port: to.port });
+    socket = security.dial({ host: to.host, port }, onSecure);
     socket.on('error', (error) => fail(dialError(error, to)));
     // A listener that expects TLS closes a plaintext connection without a reply.
     const hint = security.authenticated

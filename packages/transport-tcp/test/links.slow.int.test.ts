@@ -97,6 +97,18 @@ describe('addresses', () => {
     expect(a.transport.send(to, Buffer.from('hi'), 'user')).toBe(true);
     expect(await dialFailure(a)).toMatchObject({ code: 'ACTOR_NO_ROUTE', cause: expect.anything() });
   });
+
+  test('a dial to a port out of range leaves no handle behind', async () => {
+    const countHandlesWithoutSocket = (): number => {
+      const { libuv } = process.report.getReport() as { libuv: { type: string; fd?: number }[] };
+      return libuv.filter(({ type, fd }) => type === 'tcp' && fd === undefined).length;
+    };
+    const a = await start({}, { nodeId: 'a' });
+    const before = countHandlesWithoutSocket();
+    a.transport.send({ host: '127.0.0.1', port: 70_000 }, Buffer.from('hi'), 'user');
+    await dialFailure(a);
+    await expect.poll(countHandlesWithoutSocket).toBeLessThanOrEqual(before);
+  });
 });
 
 describe('a link', () => {
