@@ -99,15 +99,17 @@ describe('addresses', () => {
   });
 
   test('a dial to a port out of range leaves no handle behind', async () => {
-    const countHandlesWithoutSocket = (): number => {
-      const { libuv } = process.report.getReport() as { libuv: { type: string; fd?: number }[] };
-      return libuv.filter(({ type, fd }) => type === 'tcp' && fd === undefined).length;
+    const listHandlesWithoutSocket = (): string[] => {
+      const { libuv } = process.report.getReport() as {
+        libuv: { type: string; fd?: number; address: string }[];
+      };
+      return libuv.filter(({ type, fd }) => type === 'tcp' && fd === undefined).map(({ address }) => address);
     };
     const a = await start({}, { nodeId: 'a' });
-    const before = countHandlesWithoutSocket();
+    const before = listHandlesWithoutSocket();
     a.transport.send({ host: '127.0.0.1', port: 70_000 }, Buffer.from('hi'), 'user');
     await dialFailure(a);
-    await expect.poll(countHandlesWithoutSocket).toBeLessThanOrEqual(before);
+    await expect.poll(() => listHandlesWithoutSocket().filter((one) => !before.includes(one))).toEqual([]);
   });
 });
 
