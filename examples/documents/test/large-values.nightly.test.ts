@@ -46,8 +46,11 @@ test(
 
       const openers = [0, 1, 2].map((at) => open('large', at));
       for (const paster of crowd.slice(0, 1)) imagesOf(paster).push([bytesOf(3e6)]);
-      const during = await measureDelaysUntil(() =>
-        [...openers, ...crowd].every((one) => imagesOf(one).length > 0),
+      // A large document arrives in several updates.
+      const during = await measureDelaysUntil(
+        () =>
+          openers.every((one) => imagesOf(one).length === 5) &&
+          crowd.every((one) => imagesOf(one).length === 1),
       );
 
       for (const one of openers) expect(Buffer.compare(imagesOf(one).get(4), bytesOf(4e6, 4))).toBe(0);
