@@ -21,7 +21,7 @@ function placementOf(
   nodes: readonly Node[],
   lost: LostNode,
   shardLoad: number,
-  simulation = new Simulation(),
+  { simulation = new Simulation(), intervalMs = 5_000 } = {},
 ) {
   const all = [...nodes, lost];
   const kind = { name: 'cart', shards: all.reduce((sum, { shards }) => sum + shards, 0), where: {} };
@@ -35,7 +35,7 @@ function placementOf(
       types: new Map([['cart', kind]]),
       shards: () => shards,
     },
-    rules: { minLoad: 0.25, intervalMs: 5_000 },
+    rules: { minLoad: 0.25, intervalMs },
     runtime: simulation.runtime('a'),
     logger: new LogRecorder().logger,
     moves: { add() {} },
@@ -127,18 +127,43 @@ test.each([
   expect(loadAdvisor.allowsCountBalancingMove('cart', 0, 0, 1)).toBe(isAllowed);
 });
 
+test.each([
+  { intervalMs: 1_000, number: 3, isAllowed: false },
+  { intervalMs: 60_000, number: 1, isAllowed: true },
+])(
+  'the start of a node depends on its age, and not on an interval of $intervalMs ms',
+  ({ intervalMs, number, isAllowed }) => {
+    const nodes = [
+      { load: 0.91, shards: 90 },
+      { load: 0, shards: 0, report: { number, busyKinds: [] } },
+    ];
+    const { loadAdvisor } = placementOf(nodes, { load: 0, shards: 0, wasHeard: false }, 0.01, { intervalMs });
+    expect(loadAdvisor.allowsCountBalancingMove('cart', 0, 0, 1)).toBe(isAllowed);
+  },
+);
+
+test('a node is warm after six intervals, also if none of its later measurements counts', async () => {
+  const simulation = new Simulation();
+  const nodes = [
+    { load: 0.91, shards: 90 },
+    { load: 0, shards: 0, report: { number: 1, busyKinds: [] } },
+  ];
+  const { loadAdvisor } = placementOf(nodes, { load: 0, shards: 0, wasHeard: false }, 0.01, { simulation });
+  await simulation.advance(24_000);
+  expect(loadAdvisor.allowsCountBalancingMove('idle', 0, 0, 1)).toBe(false);
+  await simulation.advance(1_100);
+  expect(loadAdvisor.allowsCountBalancingMove('idle', 0, 0, 1)).toBe(true);
+});
+
 test('the start of a node is over after ten seconds, also without another report, and its shards are placed then', async () => {
   const simulation = new Simulation();
   const nodes = [
     { load: 0.91, shards: 90 },
     { load: 0, shards: 0, report: { number: 0, busyKinds: [] } },
   ];
-  const { loadAdvisor, hosts } = placementOf(
-    nodes,
-    { load: 0, shards: 0, wasHeard: false },
-    0.01,
+  const { loadAdvisor, hosts } = placementOf(nodes, { load: 0, shards: 0, wasHeard: false }, 0.01, {
     simulation,
-  );
+  });
   await simulation.advance(9_000);
   loadAdvisor.planIfDue(hosts);
   expect(loadAdvisor.allowsCountBalancingMove('cart', 0, 0, 1)).toBe(false);

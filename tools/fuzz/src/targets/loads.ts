@@ -8,9 +8,9 @@ const shards = Array.from({ length: 6 }, (_, shard) => ['cart', shard, 0.05, 1.5
 const usual = { host: 1, number: 3, sinceMs: 5_000, load: 0.4, busyKinds: ['cart'], shards };
 
 export const loads: FuzzTarget = protocolTarget(loadReportProtocol, [usual], (report) => {
-  const known = new HostLoads();
+  const known = new HostLoads(5_000);
   known.recordReport(1, usual, 0);
   known.recordReport(2, report, 0);
-  known.refreshEstimates(new Map([1, 2].map((id) => [id, undefined])), 0, 5_000);
+  known.refreshEstimates(new Map([1, 2].map((id) => [id, undefined])), 0);
   if (!(known.hostLoadWithShard('cart', 0, 2) >= 0)) throw new Error('The computed load is negative or NaN.');
 });

@@ -19,6 +19,7 @@ interface HostRecord extends HostLoad {
   reportedAtMs: number;
   changedMs: number;
   readonly startedAtMs: number;
+  readonly warmAtMs: number;
 }
 
 export interface ShardRecord {
@@ -39,8 +40,6 @@ interface LoadTotals {
 const intervalsUntilShardIdle = 6;
 /** The time in which a new host loads its code and catches up with the log. */
 const startMs = 10_000;
-/** A host whose first report has this number or a higher one is new only to this leader. */
-const startedReportNumber = 2;
 const warmUpIntervalCount = 6;
 /** The host id that is recorded for a shard whose load was estimated instead of measured on a host. */
 const noHost = -1;
@@ -53,6 +52,12 @@ export class HostLoads {
   readonly #shards = new Map<string, ShardRecord>();
   /** The cached sums of the shards' loads. They are reset by every change and computed on demand. */
   #totals: LoadTotals | undefined;
+  readonly #intervalMs: number;
+
+  /** @param intervalMs - the duration of a measurement */
+  constructor(intervalMs: number) {
+    this.#intervalMs = intervalMs;
+  }
 
   /** Returns the host's load, or undefined if the host hasn't reported yet. */
   loadOf(host: number): Readonly<HostLoad> | undefined {
@@ -64,9 +69,9 @@ export class HostLoads {
     return this.#hosts.get(host)?.startedAtMs ?? Infinity;
   }
 
-  /** Returns true during a host's first measurements, while its code is being compiled and its entities are loading. */
-  isWarmingUp(host: number): boolean {
-    return (this.#hosts.get(host)?.number ?? 0) < warmUpIntervalCount;
+  /** Returns the time at which a host has compiled its code and loaded its entities. */
+  warmAtMs(host: number): number {
+    return this.#hosts.get(host)?.warmAtMs ?? Infinity;
   }
 
   get totalShardLoad(): number {
@@ -109,7 +114,9 @@ export class HostLoads {
       shards: [],
       reportedAtMs: nowMs,
       changedMs: -Infinity,
-      startedAtMs: number < startedReportNumber ? nowMs + startMs : nowMs,
+      // A host that has been measuring for longer than a start is new only to this leader.
+      startedAtMs: number * this.#intervalMs < startMs ? nowMs + startMs : nowMs,
+      warmAtMs: nowMs + (warmUpIntervalCount - number) * this.#intervalMs,
     };
     this.#hosts.set(id, host);
     host.busyKinds = new Set(busyKinds);
@@ -143,13 +150,13 @@ export class HostLoads {
   }
 
   /** Drops stale measurements and updates the hosts' relative speeds. Call it once per interval. */
-  refreshEstimates(hosts: ReadonlyMap<number, unknown>, nowMs: number, intervalMs: number): void {
+  refreshEstimates(hosts: ReadonlyMap<number, unknown>, nowMs: number): void {
     for (const [id, host] of this.#hosts) {
       if (!hosts.has(id)) this.#hosts.delete(id);
-      else if (nowMs - host.reportedAtMs > consecutiveMeasurementsMin * intervalMs) host.recent = [];
+      else if (nowMs - host.reportedAtMs > consecutiveMeasurementsMin * this.#intervalMs) host.recent = [];
     }
     for (const [key, { atMs }] of this.#shards)
-      if (nowMs - atMs > intervalsUntilShardIdle * intervalMs) this.#shards.delete(key);
+      if (nowMs - atMs > intervalsUntilShardIdle * this.#intervalMs) this.#shards.delete(key);
     this.#totals = undefined;
     this.speeds.update(new Map(Array.from(this.#hosts, ([id, { shards }]) => [id, shards])));
   }

@@ -48,7 +48,7 @@ export class Balancer implements LoadAdvisor {
   /** The number of moves that this node has committed as the leader, by reason. */
   readonly moveCounts: Record<MoveReason, number> = { load: 0, count: 0, forced: 0 };
   readonly #options: BalancerOptions;
-  readonly #loads = new HostLoads();
+  readonly #loads: HostLoads;
   readonly #pendingMoves: PendingMoves;
   #plannedMovesByShard = new Map<string, Move>();
   readonly #cooldowns = new Map<string, { readonly untilMs: number; readonly forMs: number }>();
@@ -59,13 +59,14 @@ export class Balancer implements LoadAdvisor {
   readonly #deferredEntityTypes = new Set<string>();
   readonly #moveReasons = new WeakMap<Move, MoveReason>();
   #lastPlannedAtMs = -Infinity;
-  /** The end of the first start for which a move waits. */
+  /** The end of the first start or warm-up for which a move waits. */
   #retryAtMs = Infinity;
   #isEnabled = false;
   #hosts = { ids: '', sinceMs: 0, areSettled: false };
 
   constructor(options: BalancerOptions) {
     this.#options = options;
+    this.#loads = new HostLoads(options.rules.intervalMs);
     this.#pendingMoves = new PendingMoves(options.table);
   }
 
@@ -103,7 +104,7 @@ export class Balancer implements LoadAdvisor {
     if (nowMs - this.#lastPlannedAtMs < rules.intervalMs)
       return nowMs < this.#retryAtMs ? new Set() : this.#takeDeferredEntityTypes();
     this.#lastPlannedAtMs = nowMs;
-    this.#loads.refreshEstimates(table.hosts, nowMs, rules.intervalMs);
+    this.#loads.refreshEstimates(table.hosts, nowMs);
     for (const [key, { untilMs, forMs }] of this.#cooldowns)
       if (nowMs > untilMs + 4 * forMs) this.#cooldowns.delete(key);
     const factor = (from: number, to: number): number => this.#loads.speeds.slowdownFactor(from, to);
@@ -141,10 +142,9 @@ export class Balancer implements LoadAdvisor {
       const lightLoad = lightLoadThreshold(this.#options.rules);
       // In a busy cluster, the calls of a shard would wait for a host's start, and the other hosts are still catching up
       // on the restart. Moving an idle shard relieves no host, and takes time that a new one needs for the busy shards.
-      const isStarting = this.#options.runtime.monotonicMs() < loads.startedAtMs(to);
-      const isTooEarly =
-        loads.totalShardLoad > lightLoad && (cost === 0 ? loads.isWarmingUp(to) : isStarting);
-      if (isStarting) this.#retryAtMs = Math.min(this.#retryAtMs, loads.startedAtMs(to));
+      const earliestMs = cost === 0 ? loads.warmAtMs(to) : loads.startedAtMs(to);
+      const isTooEarly = loads.totalShardLoad > lightLoad && this.#options.runtime.monotonicMs() < earliestMs;
+      if (isTooEarly) this.#retryAtMs = Math.min(this.#retryAtMs, earliestMs);
       const fits =
         cost === 0 || loads.hostLoadWithShard(type, number, to) <= Math.max(lightLoad, source.load - cost);
       if (fits && !isTooEarly) return true;
