@@ -265,15 +265,20 @@ test('a builder keeps its claim although the store is slow', async () => {
   expect(putRow).toHaveBeenCalledTimes(900);
 });
 
+/** Lets the time pass while the event loop of node `a` is busy for the given share of it. */
+async function workFor(durationMs: number, busyShare: number): Promise<void> {
+  const sliceMs = 10;
+  for (let elapsedMs = 0; elapsedMs < durationMs; elapsedMs += sliceMs) {
+    world.seats.get('a')?.runtime.work(busyShare * sliceMs);
+    await advance(sliceMs);
+  }
+}
+
 test('a build slows down but continues while its node is busy, and speeds up afterwards', async () => {
   await fill(await deploy(), 700);
   const putRow = delayRowWrites(50);
   await deploy(byTotal);
-  const runtime = world.seats.get('a')?.runtime;
-  for (let elapsedMs = 0; elapsedMs < 3_000; elapsedMs += 10) {
-    runtime?.work(9);
-    await advance(10);
-  }
+  await workFor(3_000, 0.9);
   expect(putRow.mock.calls.length).toBeGreaterThan(50);
   expect(putRow.mock.calls.length).toBeLessThan(150);
   await advance(3_000);
@@ -284,19 +289,12 @@ test('a build leaves a half-busy node its spare time for a minute after a deploy
   await fill(await deploy(), 900);
   const putRow = delayRowWrites(200);
   await deploy(byTotal);
-  const runtime = world.seats.get('a')?.runtime;
-  const countRowsIn = async (durationMs: number): Promise<number> => {
-    putRow.mockClear();
-    for (let elapsedMs = 0; elapsedMs < durationMs; elapsedMs += 20) {
-      runtime?.work(12);
-      await advance(20);
-    }
-    return putRow.mock.calls.length;
-  };
-  expect(await countRowsIn(5_000)).toBeLessThan(100);
-  await countRowsIn(50_000);
+  putRow.mockClear();
+  await workFor(5_000, 0.6);
+  expect(putRow.mock.calls.length).toBeLessThan(100);
+  await workFor(50_000, 0.6);
   expect(await staleKeys('total')).not.toEqual([]);
-  await countRowsIn(20_000);
+  await workFor(20_000, 0.6);
   expect(await staleKeys('total')).toEqual([]);
 });
 
@@ -305,11 +303,21 @@ test('a half-busy node builds at full speed after a deploy if a query needs the 
   delayRowWrites(200);
   const orders = await deploy(byTotal);
   await expect(settle(orders.count({ where: { total: 3 } }))).rejects.toThrow('is being built');
-  for (let elapsedMs = 0; elapsedMs < 20_000; elapsedMs += 20) {
-    world.seats.get('a')?.runtime.work(12);
-    await advance(20);
-  }
+  await workFor(20_000, 0.6);
   expect(await staleKeys('total')).toEqual([]);
+});
+
+test('a query that the old lists can answer doesn’t speed up the build of a new one', async () => {
+  await fill(await deploy(byTotal), 900);
+  const putRow = delayRowWrites(200);
+  const orders = await deploy({
+    fields: ({ total, customer }) => ({ total, customer }),
+    lists: [['total'], ['customer']],
+  });
+  expect(await settle(orders.count({ where: { total: 3 } }))).toBe(90);
+  putRow.mockClear();
+  await workFor(5_000, 0.6);
+  expect(putRow.mock.calls.length).toBeLessThan(100);
 });
 
 test('a query that is rejected because its list is being built reads no states', async () => {

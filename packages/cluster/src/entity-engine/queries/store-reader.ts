@@ -126,7 +126,7 @@ export class StoreReader {
       const answer = await ask(range);
       const { behind } = answer;
       const isTooMany = behind.length > staleRowsMax;
-      if (isTooMany || behind.some((key) => !rows.unindexedKeys.has(key))) builder.buildForQuery();
+      if (isTooMany || behind.some((key) => !rows.unindexedKeys.has(key))) builder.build();
       // Only the stamp shows that a row lacks the sort key of a sparse list on purpose.
       const mayUseUnstamped = (): boolean =>
         range === stamped && range.isSparse !== true && !rows.isIndexUnreliable(list);
@@ -135,6 +135,7 @@ export class StoreReader {
           await this.#verifyStaleRowSample(behind);
           if (mayUseUnstamped()) continue;
         }
+        builder.buildForQuery();
         const isBlocked = behind.some((key) => rows.unindexedKeys.has(key));
         throw indexBuildingError(range, isBlocked ? rows.lastFailure : builder.lastError);
       }
