@@ -75,7 +75,10 @@ test('a connection that stays open keeps a rehearsal from starting, whatever its
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const { port } = server.address() as AddressInfo;
   const session = connectHttp2(`http://127.0.0.1:${port}`);
-  onTestFinished(() => (session.destroy(), once(server.close(), 'close').then(() => {})));
+  onTestFinished(async () => {
+    session.destroy();
+    await new Promise((resolve) => server.close(resolve));
+  });
   await once(session, 'connect');
   // An idle connection of a pool doesn't keep the process alive.
   session.unref();
