@@ -205,7 +205,8 @@ function stepsToStop(node: StoppingNode, leave: ShutdownStep['run'] | undefined)
 
 /** Returns the handover step. It must run before the actors stop, or the queued messages of entities would be lost. */
 function handoverStep({ incarnations }: StoppingNode): ShutdownStep {
-  return { name: 'hand-over', share: 0.5, run: (ms) => incarnations.current?.handOver(ms) };
+  // With the default deadline and lease, this share outlasts one lost statement of a consensus on a database.
+  return { name: 'hand-over', share: 0.75, run: (ms) => incarnations.current?.handOver(ms) };
 }
 
 /**
