@@ -20,6 +20,7 @@ import { replicatedState } from '../../src/index.ts';
 import { World } from '../world.ts';
 
 const dayMs = 86_400_000;
+const clockPollMs = 10_000;
 const roundCount = 36;
 const names = ['a', 'b', 'c'];
 /** The handlers leave the state of `stateless` unchanged, and `busy` gets over 1,000 keys. Only items know their keys. */
@@ -56,6 +57,7 @@ class Weeks {
   readonly #runs = new Map<string, number>();
   readonly #deletions = new Map(ids.map((id) => [id, { begun: 0, ended: 0 }]));
   #known: Known[] = [];
+  readonly #clockErrorsMs = new Map<string, number>();
   #skippedMs = 0;
   #keyCount = 0;
   lastStore: StateStore | undefined;
@@ -76,6 +78,7 @@ class Weeks {
     const { runtime } = this.world.seat(name);
     runtime.skip(this.#skippedMs);
     runtime.jump(clockErrorMs);
+    this.#clockErrorsMs.set(name, clockErrorMs);
     const count = ({ key }: Request): number => {
       this.#runs.set(key, (this.#runs.get(key) ?? 0) + 1);
       return this.#runs.get(key) ?? 0;
@@ -110,7 +113,10 @@ class Weeks {
   async skip(ms: number): Promise<void> {
     this.#skippedMs += ms;
     for (const name of names) this.world.seat(name).runtime.skip(ms);
-    await this.world.simulation.advance(this.random.pick([500, 8_000]));
+    const waitMs = this.random.pick([500, 8_000]);
+    // A node whose clock is behind dates its keys by its peers' clocks, and would have polled those in the skipped time.
+    const isBehind = [...this.#clockErrorsMs.values()].some((errorMs) => errorMs < 0);
+    await this.world.simulation.advance(isBehind ? clockPollMs + waitMs : waitMs);
   }
 
   async delete(via: string, id: string): Promise<void> {
