@@ -15,6 +15,7 @@ export type NodeContext = PluginContext & ChannelContext;
  */
 export class CrossIncarnationContext {
   readonly context: NodeContext;
+  readonly #first: NodeContext;
   readonly #channels = new Map<string, ForwardingChannel>();
   readonly #learnedAddresses = new Map<NodeId, NodeAddress>();
   #currentContext: NodeContext | undefined;
@@ -23,6 +24,7 @@ export class CrossIncarnationContext {
 
   /** @param signal - aborts when the node stops permanently */
   constructor(first: NodeContext, signal: AbortSignal) {
+    this.#first = first;
     const currentAddresses = (): AddressBook => {
       if (this.#currentContext !== undefined) return this.#currentContext.addresses;
       throw new ActorError(
@@ -79,7 +81,7 @@ export class CrossIncarnationContext {
     const [name] = args;
     const known = this.#channels.get(name);
     if (known !== undefined) return known;
-    const channel = new ForwardingChannel(args);
+    const channel = new ForwardingChannel(args, this.#first.channel(...args));
     if (this.#currentContext !== undefined) channel.attach(this.#currentContext);
     this.#channels.set(name, channel);
     return channel;
@@ -91,6 +93,9 @@ type FrameListener = Parameters<Channel['receive']>[0];
 type LinkListener = Parameters<Channel['onLink']>[0];
 
 class ForwardingChannel implements Channel {
+  readonly frameMaxBytes: number;
+  readonly headBytes: number;
+  readonly ownFrames: boolean;
   readonly #args: ChannelArguments;
   readonly #linkedPeers = new Map<NodeId, PeerIdentity>();
   readonly #linkListeners = new Set<LinkListener>();
@@ -98,8 +103,12 @@ class ForwardingChannel implements Channel {
   #targetChannel: Channel | undefined;
   #unsubscribes: Unsubscribe[] = [];
 
-  constructor(args: ChannelArguments) {
+  /** @param first - the channel of the first incarnation. Its limits also hold while there is no incarnation. */
+  constructor(args: ChannelArguments, first: Channel) {
     this.#args = args;
+    this.frameMaxBytes = first.frameMaxBytes;
+    this.headBytes = first.headBytes;
+    this.ownFrames = first.ownFrames;
   }
 
   attach(context: PluginContext): void {
@@ -115,18 +124,6 @@ class ForwardingChannel implements Channel {
     for (const unsubscribe of this.#unsubscribes.splice(0)) unsubscribe();
     this.#targetChannel = undefined;
     for (const peer of [...this.#linkedPeers.values()]) this.#onLinkChange(peer, false);
-  }
-
-  get frameMaxBytes(): number {
-    return this.#targetChannel?.frameMaxBytes ?? 0;
-  }
-
-  get headBytes(): number {
-    return this.#targetChannel?.headBytes ?? 0;
-  }
-
-  get ownFrames(): boolean {
-    return this.#targetChannel?.ownFrames === true;
   }
 
   send(to: NodeId, bytes: Uint8Array): boolean {

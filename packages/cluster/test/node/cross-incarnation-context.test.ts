@@ -29,3 +29,16 @@ test('while a node is between two incarnations, a plugin sees the address of the
   expect(crossIncarnation.context.addresses.own()).toEqual(address);
   await simulation.settle(first.stop());
 });
+
+test('a channel has its sizes also between two incarnations, whenever it was opened', () => {
+  const context = { ...createPluginHost(new Simulation()).context, handshakes: new Handshakes() };
+  const crossIncarnation = new CrossIncarnationContext(context, new AbortController().signal);
+  crossIncarnation.attach(context);
+  const early = crossIncarnation.context.channel('early', 'control');
+  crossIncarnation.detach();
+  const late = crossIncarnation.context.channel('late', 'control');
+  const sizesOf = ({ frameMaxBytes, headBytes }: typeof early) => ({ frameMaxBytes, headBytes });
+  expect([early, late].map(sizesOf)).toEqual(
+    ['early', 'late'].map((name) => sizesOf(context.channel(name, 'control'))),
+  );
+});
