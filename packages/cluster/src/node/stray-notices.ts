@@ -1,7 +1,7 @@
 // Lets a node that has given way to an older cluster tell the other members of its stray cluster, which can't find that
-// out by themselves. A node that has halted repeats the notice each time that it is claimed.
+// out by themselves. A node that has halted repeats the notice while it is claimed.
 
-import type { NodeAddress, NodeId } from '@actor/core';
+import type { NodeAddress, NodeId, Runtime } from '@actor/core';
 import { type ChannelContext, NodeChannel } from '../clustering/remoting/node-channel.ts';
 import { nodeProtocol } from '../clustering/remoting/node-protocol.ts';
 import * as schema from '../codec/schema.ts';
@@ -22,7 +22,11 @@ const strayProtocol = nodeProtocol(
   }),
 );
 
+/** A notice to a member that has joined the older cluster is refused with a claim, which would repeat it at once. */
+const repeatAfterMs = 1_000;
+
 export interface StrayNoticesOptions extends ChannelContext {
+  readonly runtime: Pick<Runtime, 'monotonicMs'>;
   readonly peers: () => readonly NodeId[];
   readonly onNotice: (notice: StrayNotice) => void;
 }
@@ -30,6 +34,7 @@ export interface StrayNoticesOptions extends ChannelContext {
 export class StrayNotices {
   readonly #options: StrayNoticesOptions;
   readonly #channel: NodeChannel<StrayNotice>;
+  #sentAtMs = -Infinity;
 
   constructor(options: StrayNoticesOptions) {
     this.#options = options;
@@ -38,7 +43,10 @@ export class StrayNotices {
   }
 
   send(notice: StrayNotice): void {
-    const { peers, handshakes } = this.#options;
+    const { peers, handshakes, runtime } = this.#options;
+    const nowMs = runtime.monotonicMs();
+    if (nowMs - this.#sentAtMs < repeatAfterMs) return;
+    this.#sentAtMs = nowMs;
     for (const nodeId of peers()) if (handshakes.linkVersion(nodeId) >= 9) this.#channel.send(nodeId, notice);
   }
 }
