@@ -20,7 +20,7 @@ const hostWith = (isBroken: () => boolean) =>
   });
 
 type Sim = Faults<ReturnType<ReturnType<typeof hostWith>>>;
-type Meter = { readonly id: string; tenant: string; amps: number };
+type Meter = { readonly id: string; tenant: string; amps: number; wh: number };
 
 /** A deletion is a plain ask, which waits for a new owner for only ten seconds. */
 function ignoreFailover(error: unknown): false {
@@ -28,7 +28,7 @@ function ignoreFailover(error: unknown): false {
   throw error;
 }
 
-/** Makes one random change to a meter and its model, and returns the energy that it has recorded. */
+/** Makes one random change to a meter and its model, and returns the energy that its group gains. */
 async function change({ random, call, until }: Sim, meter: Meter): Promise<number> {
   const { id } = meter;
   const send = (name: 'record' | 'change' | 'erase' | 'endsIn', payload?: unknown) =>
@@ -38,7 +38,9 @@ async function change({ random, call, until }: Sim, meter: Meter): Promise<numbe
     if (kind === 'move' || meter.tenant === '') meter.tenant = random.pick([...tenants, ...tenants, '']);
     const wh = random.pick([0, 1, 1, -1]) * random.below(1_000);
     await send('record', { tenant: meter.tenant, wh });
-    return wh;
+    meter.wh += wh;
+    // With `resetOn: 'zero'`, a fall to exactly zero is a reset, so the group keeps its sum.
+    return meter.wh === 0 ? 0 : wh;
   }
   if (kind === 'amps') await send('change', { amps: (meter.amps = random.below(32)) });
   else if (kind === 'fail') for (const amps of [0.5, meter.amps]) await send('change', { amps });
@@ -49,7 +51,7 @@ async function change({ random, call, until }: Sim, meter: Meter): Promise<numbe
       () => until(() => call((app) => app.delete(id, { timeoutMs }).then(() => true, ignoreFailover))),
     ])();
     await until(async () => !(await call((app) => app.exists(id))));
-    Object.assign(meter, { tenant: '', amps: 0 });
+    Object.assign(meter, { tenant: '', amps: 0, wh: 0 });
   }
   return 0;
 }
@@ -66,7 +68,12 @@ export function checkTotal({
   let isBroken = false;
   const options = { seed, host: hostWith(() => isBroken), expectedErrors: [/planted failure|an integer/] };
   return withFaults({ ...options, writeMeanMs: size > 100 ? 4 : 100 }, async (sim) => {
-    const meters = Array.from({ length: size }, (_, at): Meter => ({ id: `m${at}`, tenant: '', amps: 0 }));
+    const meters = Array.from({ length: size }, (_, at): Meter => ({
+      id: `m${at}`,
+      tenant: '',
+      amps: 0,
+      wh: 0,
+    }));
     const wh = new Map<string, number>();
     const using = inBatches(meters, async (meter) => {
       for (let done = 0; done < changes; done++) {
