@@ -409,6 +409,22 @@ describe('checkAccounted', () => {
     ]);
   });
 
+  test.each([
+    ['accepts it if its write was rejected', { state: 'r', value: null }, 0],
+    ['reports it if a reply shows its value', { state: 'r', value: 1 }, 1],
+    ['reports it if the entity has no store', { state: 'a#1/r@1', value: null }, 1],
+  ])('for a call that ran and had the outcome none, checkAccounted %s', (_, reply, count) => {
+    const seen = history(
+      sent(1),
+      { kind: 'called', id: 1, f: 'put', entity: 'r', value: 1 },
+      received(1),
+      processed(1),
+      settled(1, { how: 'error', code: 'ACTOR_NO_QUORUM', outcome: 'none' }),
+      { kind: 'answered', id: 2, ...reply },
+    );
+    expect(checkAccounted(seen)).toHaveLength(count);
+  });
+
   const stats = (sum: readonly [number, number, number, number]) => {
     const [all, done, deadLettered, reportedUnknown] = sum;
     return new Map([['a#1', { sent: all, processed: done, deadLettered, reportedUnknown }]]);

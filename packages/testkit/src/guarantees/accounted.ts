@@ -1,10 +1,16 @@
 // Checks that no message is lost silently: every message is processed, becomes a dead letter, or is reported
-// to its sender as having an unknown outcome. A message that is reported as lost must not have run. Only a
-// killed process may lose messages silently.
+// to its sender as having an unknown outcome. A message that is reported as lost must not have run, unless the store
+// has rejected its write. Only a killed process may lose messages silently.
 
 import type { SystemStats } from '@actor/core';
 import { type History, isEntity, nodeOf, type ProcessId, type Recorded } from '../history.ts';
 import type { Violation } from './violation.ts';
+
+const storeErrorCodes: ReadonlySet<unknown> = new Set([
+  'ACTOR_NO_QUORUM',
+  'ACTOR_STORAGE_UNAVAILABLE',
+  'ACTOR_STORAGE_FULL',
+]);
 
 interface Message {
   readonly sent: Recorded & { readonly kind: 'sent' };
@@ -23,12 +29,13 @@ interface Message {
  */
 export function checkAccounted(history: History): readonly Violation[] {
   const messages = new Map<number, Message>();
+  const rejectedWrites = findRejectedWrites(history);
   const crashes: (Recorded & { readonly kind: 'process-crashed' })[] = [];
   for (const event of history) {
     if (event.kind === 'process-crashed') crashes.push(event);
     if (event.kind === 'sent') {
       messages.set(event.id, { sent: event, received: false, processed: false, lost: [], reported: false });
-    } else if ('id' in event) applyEvent(messages.get(event.id), event);
+    } else if ('id' in event) applyEvent(messages.get(event.id), event, rejectedWrites.has(event.id));
   }
   const mayBeLostInCrash = ({ sent }: Message): boolean =>
     crashes.some(
@@ -51,7 +58,27 @@ export function checkAccounted(history: History): readonly Violation[] {
   return violations;
 }
 
-function applyEvent(message: Message | undefined, event: Recorded): void {
+/** Returns the ids of the calls to stored entities that failed with a store's error, and whose value no reply has shown. */
+function findRejectedWrites(history: History): ReadonlySet<number> {
+  const replies = history.filter((event) => event.kind === 'answered');
+  const [states, values] = [
+    new Set(replies.map(({ state }) => state)),
+    new Set(replies.map(({ value }) => value)),
+  ];
+  // Only a stored state has the id of its entity.
+  const unseen = new Set(
+    history.flatMap((event) =>
+      event.kind === 'called' && states.has(event.entity) && !values.has(event.id) ? event.id : [],
+    ),
+  );
+  return new Set(
+    history.flatMap((event) =>
+      event.kind === 'settled' && unseen.has(event.id) && storeErrorCodes.has(event.code) ? event.id : [],
+    ),
+  );
+}
+
+function applyEvent(message: Message | undefined, event: Recorded, isRejectedWrite: boolean): void {
   if (message === undefined) return;
   if (event.kind === 'received') message.received = true;
   if (event.kind === 'processed') message.processed = true;
@@ -61,7 +88,8 @@ function applyEvent(message: Message | undefined, event: Recorded): void {
   }
   if (event.kind !== 'settled' || event.how === 'value') return;
   message.reported = true;
-  if (event.outcome === 'none' && event.code !== undefined) message.lost.push(`${event.code} to its sender`);
+  if (event.outcome === 'none' && event.code !== undefined && !isRejectedWrite)
+    message.lost.push(`${event.code} to its sender`);
 }
 
 function findProblem(
