@@ -107,11 +107,16 @@ export function checkCredits({ ledger, run, operation: { id, paid } }: Payer): v
     ledger.violate('calls', run, `${id} has a result, but its ${item} was dropped.`);
 }
 
-/** Makes a call that the function doesn't await, and whose first attempt fails. */
+/**
+ * Makes a call that the function doesn't await, and whose first attempt fails. About half of these calls also lose a race,
+ * so that the run ends without them.
+ */
 export function tip(payer: Payer, run: Pick<Run, 'entities'>): void {
   const { id } = payer.operation;
   const options = { name: `tip ${id}`, retry: { minMs: 2_000 } };
-  void run.entities(Purse).get(purseOf(payer.operation)).ask.pay(paymentOf(payer, 'tip'), options);
+  const paying = run.entities(Purse).get(purseOf(payer.operation)).ask.pay(paymentOf(payer, 'tip'), options);
+  if (Buffer.from(id).reduce((sum, byte) => sum + byte) % 2 === 0)
+    void Promise.race([paying, Promise.resolve()]);
 }
 
 /** Makes the calls of an undo that the purse refuses. */
