@@ -1,6 +1,6 @@
 // Alternates failovers and restores under running nodes, one of which reaches the restored database late.
 
-import { RandomStream } from '@actor/core/testkit';
+import { Chronicle, RandomStream } from '@actor/core/testkit';
 import { expect, test } from 'vitest';
 
 import { startCluster } from './default-cluster.ts';
@@ -44,3 +44,23 @@ test.each([1, 2, 3])(
     }
   },
 );
+
+test('a group whose log is paused for longer than one attempt opens in a later attempt', async () => {
+  const { simulation, database, leader, follower, crash } = await startCluster();
+  await simulation.settle(follower.cluster.replicate('journal', new Chronicle()));
+  crash(follower.name);
+  database.pauseAlone('journal');
+  const outcomes: unknown[] = [];
+  while (outcomes.length < 5 && !outcomes.includes('open')) {
+    const opening = leader.cluster.replicate('journal', new Chronicle());
+    outcomes.push(
+      await simulation.settle(
+        opening.then(
+          () => 'open',
+          ({ code }) => code,
+        ),
+      ),
+    );
+  }
+  expect(outcomes).toEqual(['ACTOR_NO_QUORUM', 'ACTOR_NO_QUORUM', 'open']);
+});

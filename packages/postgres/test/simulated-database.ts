@@ -138,6 +138,15 @@ export class SimulatedDatabase {
     this.#server += 1;
   }
 
+  /** Pauses one log at an index of its own, which the SQL function `restored()` can do. */
+  pauseAlone(log: string): void {
+    this.#change(log, ({ lastIndex }) => ({
+      floor: lastIndex + leap,
+      lastIndex: lastIndex + leap,
+      isPaused: true,
+    }));
+  }
+
   /** Moves the database's clock forward, or backward if `byMs` is negative. */
   setClock(byMs: number): void {
     this.#aheadMs += byMs;

@@ -14,6 +14,7 @@ import { postgres } from '../src/index.ts';
 import { ClusterTables } from '../src/log/cluster-tables.ts';
 import { Proposals } from '../src/log/proposals.ts';
 import { Replica } from '../src/log/replica.ts';
+import { UnchangedValueTimer } from '../src/log/unchanged-value-timer.ts';
 import { isBouncerWanted } from './bouncer.int.ts';
 import { hasPostgres, PostgresServer } from './server.int.ts';
 
@@ -152,6 +153,7 @@ describe.skipIf(!hasPostgres || isBouncerWanted)('while the synchronous standby 
     const replica: Replica = new Replica({
       ...common,
       ...{ machine: new Chronicle(), logger: silentLogger, pauseMs: () => 0 },
+      pauseTimer: new UnchangedValueTimer(runtime),
       ...{ onHead() {}, restored() {}, failed() {} },
       applied: (batch, results) => proposals.onBatchApplied(batch, results),
     });

@@ -15,6 +15,7 @@ import {
   type ProposeOptions,
   type ReadLevel,
   type ReadOptions,
+  type Runtime,
 } from '@actor/core';
 import { pause, type PendingRequest, PendingRequests, proposeOptions, readOptions } from '@actor/core/plugin';
 
@@ -25,6 +26,7 @@ import { Replica, type ReplicaOptions } from './replica.ts';
 import { stoppedError, unconfirmedError } from './request-errors.ts';
 
 export interface GroupOptions extends Omit<ReplicaOptions, 'applied' | 'restored'> {
+  readonly runtime: Runtime;
   readonly leadership: Leadership;
   /** Notifies the other nodes that the log has grown. */
   readonly onGrown: (log: string, lastIndex: number) => void;

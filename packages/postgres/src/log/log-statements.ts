@@ -80,14 +80,15 @@ export function logStatements(
       select $1, $2, last_index, term, floor, $3, batch_before, $5 from head returning last_index, term, floor, after`,
     confirm: `
       select from ${log} where cluster = $1 and log = $2 and id = $3 and last_index = $4 and ${forceDurableCommitSql} ${confirmingLockSql}`,
+    // All logs get one floor. PostgreSQL may run a subquery again for each row, which would read the clock again.
     skipLostIndexes: `
-      update ${head} h set last_index = next.floor, floor = next.floor, term = h.term + ${indexJumpAfterDataLossMin}, server = ${history}, leader = null,
-        leader_key = null, leader_until = to_timestamp(0), paused_until = clock_timestamp() + $4 * interval '1 ms'
-      from (
+      with next as materialized (
         select ${indexAfterDataLossSql('greatest(max(last_index), $3::bigint)')} as floor
         from ${head} where cluster = $1
-      ) next
-      where h.cluster = $1 and h.floor = $2 and ${forceDurableCommitSql} returning 1`,
+      )
+      update ${head} h set last_index = next.floor, floor = next.floor, term = h.term + ${indexJumpAfterDataLossMin}, server = ${history}, leader = null,
+        leader_key = null, leader_until = to_timestamp(0), paused_until = clock_timestamp() + $4 * interval '1 ms'
+      from next where h.cluster = $1 and h.floor = $2 and ${forceDurableCommitSql} returning 1`,
     resume: `update ${head} set paused_until = to_timestamp(0) where cluster = $1 and floor = $2 and ${forceDurableCommitSql}`,
     truncate: `
       delete from ${log} l using ${head} h where l.cluster = $1 and l.log = $2 and l.last_index <= $3

@@ -2,9 +2,9 @@
 // database. Each batch names its predecessor, so a log whose tail was lost and rewritten is never mistaken
 // for the original.
 
-import { ActorError, isActorError, type Logger, type Runtime, type StateMachine } from '@actor/core';
+import { ActorError, isActorError, type Logger, type StateMachine } from '@actor/core';
 
-import { UnchangedValueTimer } from './unchanged-value-timer.ts';
+import type { UnchangedValueTimer } from './unchanged-value-timer.ts';
 import type { Batch, LogHead, SnapshotInfo, LogPage } from './head.ts';
 import type { ClusterStore } from './cluster-tables.ts';
 import { readSnapshot, writeSnapshot } from './snapshot.ts';
@@ -15,11 +15,12 @@ export interface ReplicaOptions {
   readonly log: string;
   readonly machine: StateMachine;
   readonly tables: ClusterStore['logs'];
-  readonly runtime: Runtime;
   readonly logger: Logger;
   readonly newId: () => string;
   /** Returns how long writes must pause after data loss, so that no node still acts on the lost entries. */
   readonly pauseMs: () => number;
+  /** Times the pause of each log. It outlives the replica, because an attempt to open a group is shorter than a pause. */
+  readonly pauseTimer: UnchangedValueTimer;
   /** Called with each head row before it is used. */
   readonly onHead: (head: LogHead) => void;
   /** Awaited before the state is loaded, which happens at the first read and after each possible data loss. */
@@ -53,7 +54,6 @@ const batchOverheadBytes = 1_024;
 
 export class Replica {
   readonly #options: ReplicaOptions;
-  readonly #pauseTimer: UnchangedValueTimer;
   #position: AppliedPosition | undefined;
   /** The highest log index that this node has seen. */
   #highestSeenIndex = 0;
@@ -69,7 +69,6 @@ export class Replica {
 
   constructor(options: ReplicaOptions) {
     this.#options = options;
-    this.#pauseTimer = new UnchangedValueTimer(options.runtime);
   }
 
   /** The applied position, or undefined before the first read. */
@@ -267,8 +266,8 @@ export class Replica {
    * @throws {@link ActorError} ACTOR_NO_QUORUM while the pause lasts.
    */
   async #resumeIfPauseElapsed({ floor }: LogHead): Promise<void> {
-    const { tables, pauseMs } = this.#options;
-    if (this.#pauseTimer.unchangedMs('pause', String(floor)) > pauseMs()) return tables.resume(floor);
+    const { log, tables, pauseMs, pauseTimer } = this.#options;
+    if (pauseTimer.unchangedMs(log, String(floor)) > pauseMs()) return tables.resume(floor);
     this.#isPaused = true;
     const reason =
       'PostgreSQL was restored or replaced and may have lost recent writes, so no shard has an owner until all leases have expired';
