@@ -48,18 +48,18 @@ export function describeFixtures<O>(
   {
     apps = ['bank'],
     isWanted = () => true,
-    isConcurrent = true,
+    isConcurrent = () => true,
   }: {
     apps?: readonly AppName[];
     isWanted?: (release: string, backend: Backend, app: AppName) => boolean;
-    /** Pass false if the tests use the global `onTestFinished`. */
-    isConcurrent?: boolean;
+    /** Return false if the tests use the global `onTestFinished`, or if one copy keeps the event loop busy. */
+    isConcurrent?: (backend: Backend) => boolean;
   } = {},
 ): void {
   prepareCopies();
   for (const backend of backends) {
     // The copies run at the same time, because most of their time is spent waiting for leases and elections.
-    const options = { concurrent: isConcurrent, skip: backend === 'postgres' && !hasPostgres };
+    const options = { concurrent: isConcurrent(backend), skip: backend === 'postgres' && !hasPostgres };
     for (const app of apps)
       for (const release of releasesWithData(backend, app).filter((one) => isWanted(one, backend, app)))
         describe(`${app} of release ${release} on ${backend}`, options, () => {

@@ -16,7 +16,7 @@ function testThreeDaysLater(fixture: Fixture, backend: Backend, release: string)
   const copy = open(fixture, backend, {
     afterMs: 3 * dayMs,
     isSameServer: false,
-    // All copies work off their timers at once, in one event loop. A lost lease would repeat handlers and drop
+    // Several nodes work off their timers at once, in one event loop. A lost lease would repeat handlers and drop
     // `afterCommit` callbacks, and these tests count both.
     leaseMs: 15_000,
   });
@@ -89,4 +89,7 @@ function testThreeDaysLater(fixture: Fixture, backend: Backend, release: string)
   testBookingsThreeDaysLater(copy);
 }
 
-describeFixtures('three days later', testThreeDaysLater, { isWanted: runsTonight });
+describeFixtures('three days later', testThreeDaysLater, {
+  isWanted: runsTonight,
+  isConcurrent: (backend) => backend !== 'raft-cluster',
+});

@@ -147,5 +147,5 @@ type App = keyof typeof testsByApp;
 
 describeFixtures('in a store', (fixture, backend, _, app) => testsByApp[app as App](fixture, backend), {
   apps: Object.keys(testsByApp) as App[],
-  isConcurrent: false,
+  isConcurrent: () => false,
 });
