@@ -223,6 +223,16 @@ describe('checkAnswers', () => {
     const inLife = [put(1), answered(1, 1), deleted, received(2), get(3), answered(3, null)];
     expect(checkAnswers(history(...inLife))).toEqual([]);
   });
+
+  test('checkAnswers reports a delete that takes effect although its outcome was none', () => {
+    const seen = history(
+      ...[put(1), answered(1, 1, 'e')],
+      { kind: 'called', id: 2, f: 'delete', entity: 'e', value: null },
+      settled(2, { how: 'error', code: 'ACTOR_NO_QUORUM', outcome: 'none' }),
+      ...[get(3), answered(3, null, 'e')],
+    );
+    expect(checkAnswers(seen)).toHaveLength(1);
+  });
 });
 
 describe('checkSettles', () => {

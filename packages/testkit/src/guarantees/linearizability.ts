@@ -16,9 +16,11 @@ export function checkAnswers(history: History): readonly Violation[] {
   const calls = new Map<number, RecordedCall>();
   const states = new Map<number, string>();
   const receivers = new Map<number, string>();
+  const withoutEffect = new Set<number>();
   for (const event of history) {
     if (event.kind === 'called') calls.set(event.id, event);
     if (event.kind === 'received') receivers.set(event.id, event.by);
+    if (event.kind === 'settled' && event.outcome === 'none') withoutEffect.add(event.id);
     if (event.kind !== 'answered') continue;
     states.set(event.id, event.state);
     // Find out which entity state each put was applied to, even if the put got no reply. Each put writes its
@@ -28,6 +30,7 @@ export function checkAnswers(history: History): readonly Violation[] {
   }
   const operations = history.flatMap((event): Operation[] => {
     if (event.kind !== 'called' && event.kind !== 'answered') return [];
+    if (withoutEffect.has(event.id)) return [];
     const call = calls.get(event.id);
     const state = states.get(event.id);
     if (call === undefined || (state === undefined && call.f !== 'delete')) return [];
