@@ -205,7 +205,7 @@ function stepsToStop(node: StoppingNode, leave: ShutdownStep['run'] | undefined)
 
 /** Returns the handover step. It must run before the actors stop, or the queued messages of entities would be lost. */
 function handoverStep({ incarnations }: StoppingNode): ShutdownStep {
-  // With the default deadline and lease, this share outlasts one lost statement of a consensus on a database.
+  // A statement to a database times out after 3 s by default. This share of the default deadline leaves time for a retry.
   return { name: 'hand-over', share: 0.75, run: (ms) => incarnations.current?.handOver(ms) };
 }
 

@@ -142,6 +142,17 @@ test.each([
   },
 );
 
+test('an idle shard waits for the end of a start that outlasts six short intervals', () => {
+  const nodes = [
+    { load: 0.91, shards: 90 },
+    { load: 0, shards: 0, report: { number: 7, busyKinds: [] } },
+  ];
+  const { loadAdvisor } = placementOf(nodes, { load: 0, shards: 0, wasHeard: false }, 0.01, {
+    intervalMs: 1_000,
+  });
+  expect(loadAdvisor.allowsCountBalancingMove('idle', 0, 0, 1)).toBe(false);
+});
+
 test('a node is warm after six intervals, also if none of its later measurements counts', async () => {
   const simulation = new Simulation();
   const nodes = [

@@ -71,7 +71,7 @@ export class HostLoads {
 
   /** Returns the time at which a host has compiled its code and loaded its entities. */
   warmAtMs(host: number): number {
-    return this.#hosts.get(host)?.warmAtMs ?? Infinity;
+    return Math.max(this.startedAtMs(host), this.#hosts.get(host)?.warmAtMs ?? Infinity);
   }
 
   get totalShardLoad(): number {

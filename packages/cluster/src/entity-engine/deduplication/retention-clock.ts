@@ -28,7 +28,8 @@ export class RetentionClock {
 
   /**
    * Returns an upper bound of the current time, for computing the expiry time of a new key. Neither this node's clock
-   * nor most others have passed it.
+   * nor most others have passed it. If all clocks have just jumped ahead together, and this one is still behind, the
+   * bound lacks that jump until the peers have replied.
    */
   latestMs(): number {
     const nowMs = this.#runtime.wallMs();

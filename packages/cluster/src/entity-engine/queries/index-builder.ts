@@ -96,7 +96,7 @@ export class IndexBuilder {
     void outsideAsyncContext(this.#options.runtime, () => this.#runBuilds());
   }
 
-  /** Starts an index build without which a query fails, or has to compute its results from the states. */
+  /** Starts an index build without which a query fails, or has to read incomplete rows. */
   buildForQuery(): void {
     this.#isAwaited = true;
     this.build();
