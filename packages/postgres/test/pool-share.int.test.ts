@@ -32,7 +32,8 @@ describe.skipIf(!hasPostgres)("the application's share of a pool", () => {
   beforeAll(async () => {
     server = new PostgresServer();
     await server.start();
-    admin = new Client({ connectionString: server.connectionString });
+    // This client holds a session's lock, so it bypasses any pooler.
+    admin = new Client({ host: server.dir, user: 'shop', database: 'postgres' });
     await admin.connect();
   });
   afterAll(async () => {
