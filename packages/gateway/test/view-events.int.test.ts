@@ -86,11 +86,13 @@ test('GET opens a stream only if allowGet lists it', async () => {
 
 test('a retryable failure tells an EventSource to reconnect, and gives other clients an error status', async () => {
   const { get } = await start({ viewsMax: 1 });
-  expect((await get('list/texts?key=a')).status).toBe(200);
+  const open = await get('list/texts?key=a');
   expect((await get('list/texts?key=b', { ...ada, accept: '*/*' })).status).toBe(429);
   const response = await get('list/texts?key=b');
   expect(response.status).toBe(200);
   expect(await response.text()).toMatch(/^retry: \d+\n\nevent: error\ndata: .*"retryable":true/);
+  // This check comes last, because `fetch` closes an unread response once it is garbage.
+  expect(open.status).toBe(200);
 });
 
 test('recheck() ends an HTTP watch that is denied', async () => {
