@@ -37,6 +37,8 @@ function testOneMinuteLater(fixture: Fixture, backend: Backend, release: string)
     afterMs: observed.theater === undefined ? 60_000 : 180_000,
     isSameServer: true,
     interceptors: [holdBackLimit],
+    // The copies share one event loop. A lost lease would repeat handlers, and these tests count their calls.
+    leaseMs: 8_000,
   });
   const { node, callNames, waitForCall, read, job, result, keyBeforeCrash } = copy;
   beforeAll(async () => {
