@@ -56,11 +56,7 @@ export class PostgresServer {
       return;
     }
     const how = ['-U', 'shop', '-A', 'trust', '-E', 'UTF8', '--locale=C', '--no-sync'];
-    const { status, stderr } = spawnSync(join(folder, 'initdb'), ['-D', this.#data, ...how], {
-      ...this.#options,
-      encoding: 'utf8',
-    });
-    if (status !== 0) throw new Error(`initdb failed: ${stderr}`);
+    this.#runProgram('initdb', '-D', this.#data, ...how);
   }
 
   get connectionString(): string {
@@ -91,15 +87,11 @@ export class PostgresServer {
     });
   }
 
-  #signal(name: string): void {
-    const file = join(this.#data, name);
-    writeFileSync(file, '');
-    if (user !== undefined) chownSync(file, user.uid, user.gid);
-  }
-
   /** Starts the server in read-only mode, as a standby that has no primary. */
   async startAsStandby(...more: readonly string[]): Promise<void> {
-    this.#signal('standby.signal');
+    const file = join(this.#data, 'standby.signal');
+    writeFileSync(file, '');
+    if (user !== undefined) chownSync(file, user.uid, user.gid);
     await this.start(...more);
   }
 
@@ -109,8 +101,7 @@ export class PostgresServer {
     const server = this.#process;
     if (server === undefined) return;
     const isPromoted = this.#waitForOutput(server, 'ready to accept connections');
-    this.#signal('promote');
-    server.kill('SIGUSR1');
+    this.#runProgram('pg_ctl', 'promote', '--no-wait', '-D', this.#data);
     await isPromoted;
   }
 
@@ -141,8 +132,11 @@ export class PostgresServer {
 
   /** Runs a PostgreSQL client program against this server. */
   run(program: string, ...given: readonly string[]): void {
-    const where = ['-h', this.dir, '-U', 'shop'];
-    const { status, stderr } = spawnSync(join(folder, program), [...where, ...given], {
+    this.#runProgram(program, '-h', this.dir, '-U', 'shop', ...given);
+  }
+
+  #runProgram(program: string, ...given: readonly string[]): void {
+    const { status, stderr } = spawnSync(join(folder, program), given, {
       ...this.#options,
       encoding: 'utf8',
     });
