@@ -183,6 +183,32 @@ test('the start of a node is over after ten seconds, also without another report
   expect(loadAdvisor.allowsCountBalancingMove('cart', 0, 0, 1)).toBe(true);
 });
 
+test('a node that has copied a store for minutes gets busy shards ten seconds later, and idle ones once it is warm', async () => {
+  const simulation = new Simulation();
+  const nodes = [
+    { load: 0.91, shards: 90 },
+    { load: 0, shards: 0, report: { number: 0, busyKinds: [] } },
+  ];
+  const { loadAdvisor, hosts } = placementOf(nodes, { load: 0, shards: 0, wasHeard: false }, 0.01, {
+    simulation,
+  });
+  const copying = { stateVersions: { cart: noStateVersion } };
+  loadAdvisor.planIfDue(hosts.map((host) => (host.id === 1 ? { ...host, ...copying } : host)));
+  const shards = Array.from({ length: 90 }, (_, shard) => ['cart', shard, 0.01, 0] as const);
+  let number = 1;
+  const movableTypesAfter = async (waitMs: number): Promise<string[]> => {
+    await simulation.advance(waitMs);
+    const report = { host: 0, number: ++number, sinceMs: 0, load: 0.91, busyKinds: ['cart'], shards };
+    loadAdvisor.recordReport({ nodeId: '0', incarnation: 1 }, report);
+    loadAdvisor.planIfDue(hosts);
+    return ['cart', 'idle'].filter((type) => loadAdvisor.allowsCountBalancingMove(type, 0, 0, 1));
+  };
+  expect(await movableTypesAfter(120_000)).toEqual([]);
+  expect(await movableTypesAfter(9_000)).toEqual([]);
+  expect(await movableTypesAfter(1_100)).toEqual(['cart']);
+  expect(await movableTypesAfter(20_000)).toEqual(['cart', 'idle']);
+});
+
 test.each([
   [0.17, 0.2, 0.21],
   [0.3, 0.32, 0.33],

@@ -18,8 +18,9 @@ interface HostRecord extends HostLoad {
   shards: readonly ShardLoad[];
   reportedAtMs: number;
   changedMs: number;
-  readonly startedAtMs: number;
-  readonly warmAtMs: number;
+  startedAtMs: number;
+  warmAtMs: number;
+  unreadableTypeCount: number;
 }
 
 export interface ShardRecord {
@@ -114,6 +115,7 @@ export class HostLoads {
       shards: [],
       reportedAtMs: nowMs,
       changedMs: -Infinity,
+      unreadableTypeCount: 0,
       // A host that has been measuring for longer than a start is new only to this leader.
       startedAtMs: number * this.#intervalMs < startMs ? nowMs + startMs : nowMs,
       warmAtMs: nowMs + (warmUpIntervalCount - number) * this.#intervalMs,
@@ -136,6 +138,20 @@ export class HostLoads {
       const mean = known?.host === id ? (known.load + reported) / 2 : reported;
       this.#shards.set(key, { type, number: shard, host: id, load: mean, atMs: nowMs });
     }
+  }
+
+  /**
+   * Records the number of entity types whose store a host can't read yet. If a store outlasts the host's start, as a
+   * copy does, the host has had no shards to warm up on, so its start begins again when that store can be read.
+   */
+  recordUnreadableTypes(id: number, count: number, nowMs: number): void {
+    const host = this.#hosts.get(id);
+    if (host === undefined) return;
+    if (count < host.unreadableTypeCount && nowMs >= host.startedAtMs) {
+      host.startedAtMs = nowMs + startMs;
+      host.warmAtMs = nowMs + warmUpIntervalCount * this.#intervalMs;
+    }
+    host.unreadableTypeCount = count;
   }
 
   recordMove(type: string, number: number, from: number | undefined, to: number, nowMs: number): void {

@@ -10,7 +10,7 @@ import type { PeerIdentity } from '@actor/core/plugin';
 import type { LoadReport } from '../load/load-report.ts';
 import { consecutiveMeasurementsMin, lightLoadThreshold, type LoadRules } from '../load/load-rules.ts';
 import type { EntityTypeSpec } from './entity-type-spec.ts';
-import type { Host } from './host.ts';
+import { type Host, noStateVersion } from './host.ts';
 import { HostLoads, shardKey } from '../load/host-loads.ts';
 import { eligibleHosts, type MoveReason, type LoadAdvisor } from './placement.ts';
 import { PendingMoves } from './pending-moves.ts';
@@ -210,6 +210,10 @@ export class Balancer implements LoadAdvisor {
   }
 
   #trackHosts(hosts: readonly Host[], nowMs: number): void {
+    for (const { id, stateVersions = {} } of hosts) {
+      const unreadable = Object.values(stateVersions).filter((version) => version === noStateVersion);
+      this.#loads.recordUnreadableTypes(id, unreadable.length, nowMs);
+    }
     const ids = hosts.map(({ id }) => id).join();
     if (ids !== this.#hosts.ids) this.#hosts = { ids, sinceMs: nowMs, areSettled: false };
     if (this.#hosts.areSettled || nowMs - this.#hosts.sinceMs < hostsSettleMs) return;
