@@ -4,8 +4,10 @@ import { once } from 'node:events';
 
 /** Options for running a file with a specific working directory and environment. */
 export interface StartOptions {
-  /** The program that gets `file` as its first argument. The default is this Node.js. */
+  /** The program that runs `file`. The default is this Node.js. */
   readonly executable?: string | undefined;
+  /** The options of the executable, which precede `file`. */
+  readonly execArgv?: readonly string[];
   readonly file: string;
   readonly cwd: string;
   readonly env: NodeJS.ProcessEnv;
@@ -20,10 +22,12 @@ export class Program {
   constructor(start: string | StartOptions, ...args: readonly string[]) {
     const {
       executable = process.execPath,
+      execArgv = [],
       file,
       ...where
     } = typeof start === 'string' ? { file: start } : start;
-    this.process = spawn(executable, [file, ...args], { ...where, stdio: ['ignore', 'pipe', 'pipe'] });
+    const argv = [...execArgv, file, ...args];
+    this.process = spawn(executable, argv, { ...where, stdio: ['ignore', 'pipe', 'pipe'] });
     const append = (chunk: Buffer): void => void (this.output += chunk.toString());
     this.process.stdout?.on('data', append);
     this.process.stderr?.on('data', append);

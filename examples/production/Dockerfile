@@ -13,4 +13,4 @@ USER node
 ENV HTTP_HOST=::
 ENV DATA_DIR=/data
 # Run Node.js directly as PID 1, because npm and shells forward signals late or not at all.
-CMD ["node", "dist/main.js"]
+CMD ["node", "--no-memory-reducer", "dist/main.js"]

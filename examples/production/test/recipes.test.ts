@@ -31,7 +31,7 @@ test('the environment variables, admin port and maximum shutdown time can be ext
 });
 
 test('the container runs Node.js directly, so that it receives signals', () => {
-  expect(command()).toEqual(['node', 'dist/main.js']);
+  expect(command()).toEqual(['node', '--no-memory-reducer', 'dist/main.js']);
 });
 
 describe.each(['statefulset', 'deployment'])('kubernetes/%s.yaml', (name) => {

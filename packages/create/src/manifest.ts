@@ -62,7 +62,7 @@ export function buildManifest(
       cluster: 'actor cluster src/main.ts',
       test: 'node node_modules/@actor/create/dist/run-tests.js',
       build: ['tsc', 'tsc -p tsconfig.build.json', ...(web ? [bundlePage] : [])].join(' && '),
-      start: 'node dist/main.js',
+      start: 'node --no-memory-reducer dist/main.js',
     },
     // Every variant has the packages that the guides import, so that their code runs without further
     // installation. Indirect `@actor` dependencies are listed too: with `--tarballs`, npm uses the local

@@ -10,6 +10,8 @@ export type Variables = Readonly<Record<string, string>>;
 
 export interface Image {
   readonly cwd: string;
+  /** The options of `node`. */
+  readonly execArgv?: readonly string[];
   /** The script that `node` runs. */
   readonly file: string;
   readonly env: Variables;
@@ -59,8 +61,9 @@ export function buildImage(folder: string, installed: string): Image {
     if (name === 'node_modules') linkPackages(cwd, Object.keys(readManifest(folder).dependencies), installed);
     else cpSync(join(folder, name), join(cwd, name), { recursive: true });
   }
-  const [, file = ''] = JSON.parse(/^CMD (.*)$/m.exec(stage)?.[1] ?? '') as readonly string[];
-  return { cwd, file, env: parseVariables(inImage(stage.match(/^ENV .*$/gm)?.join(' ') ?? '')) };
+  const command = JSON.parse(/^CMD (.*)$/m.exec(stage)?.[1] ?? '') as readonly string[];
+  const env = parseVariables(inImage(stage.match(/^ENV .*$/gm)?.join(' ') ?? ''));
+  return { cwd, execArgv: command.slice(1, -1), file: command.at(-1) ?? '', env };
 }
 
 /** Returns the Compose services that run the application, with the values from `.env` substituted. */

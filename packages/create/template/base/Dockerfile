@@ -30,4 +30,5 @@ USER node
 ENV NODE_ENV=production HTTP_HOST=0.0.0.0
 EXPOSE 3000
 # Run Node directly, because npm would not forward the stop signal in time.
-CMD ["node", "dist/main.js"]
+# The memory reducer of V8 would cause frequent and long garbage collections on a busy node.
+CMD ["node", "--no-memory-reducer", "dist/main.js"]

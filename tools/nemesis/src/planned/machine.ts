@@ -60,6 +60,8 @@ export class Machine {
       cwd,
       env,
       signal,
+      // The project's `start` script and Dockerfile have the same option.
+      execArgv: ['--no-memory-reducer'],
       killSignal: 'SIGKILL',
       stdio: ['ignore', log, log, 'ipc'],
     });
