@@ -183,30 +183,55 @@ test('the start of a node is over after ten seconds, also without another report
   expect(loadAdvisor.allowsCountBalancingMove('cart', 0, 0, 1)).toBe(true);
 });
 
-test('a node that has copied a store for minutes gets busy shards ten seconds later, and idle ones once it is warm', async () => {
+/**
+ * Lets a node without shards copy a store for two minutes, beside a busy node. The returned `advance` lets time pass
+ * after the copy, while both nodes report their load every five seconds.
+ */
+async function afterCopy() {
   const simulation = new Simulation();
-  const nodes = [
-    { load: 0.91, shards: 90 },
-    { load: 0, shards: 0, report: { number: 0, busyKinds: [] } },
-  ];
-  const { loadAdvisor, hosts } = placementOf(nodes, { load: 0, shards: 0, wasHeard: false }, 0.01, {
-    simulation,
-  });
-  const copying = { stateVersions: { cart: noStateVersion } };
-  loadAdvisor.planIfDue(hosts.map((host) => (host.id === 1 ? { ...host, ...copying } : host)));
+  const idle = { load: 0.1, shards: 0, report: { number: 0, busyKinds: [] } };
+  const nodes = [{ load: 0.91, shards: 90 }, idle];
+  const { loadAdvisor, hosts } = placementOf(nodes, { ...idle, wasHeard: false }, 0.01, { simulation });
   const shards = Array.from({ length: 90 }, (_, shard) => ['cart', shard, 0.01, 0] as const);
+  const reports = [
+    { host: 0, sinceMs: 0, load: 0.91, busyKinds: ['cart'], shards },
+    { host: 1, sinceMs: 0, load: 0.1, busyKinds: [], shards: [] },
+  ];
   let number = 1;
-  const movableTypesAfter = async (waitMs: number): Promise<string[]> => {
-    await simulation.advance(waitMs);
-    const report = { host: 0, number: ++number, sinceMs: 0, load: 0.91, busyKinds: ['cart'], shards };
-    loadAdvisor.recordReport({ nodeId: '0', incarnation: 1 }, report);
-    loadAdvisor.planIfDue(hosts);
-    return ['cart', 'idle'].filter((type) => loadAdvisor.allowsCountBalancingMove(type, 0, 0, 1));
+  const advance = async (forMs: number, current = hosts): Promise<void> => {
+    for (let passedMs = 0; passedMs < forMs; passedMs += 5_000) {
+      await simulation.advance(5_000);
+      number += 1;
+      for (const report of reports)
+        loadAdvisor.recordReport({ nodeId: `${report.host}`, incarnation: 1 }, { ...report, number });
+      loadAdvisor.planIfDue(current);
+    }
   };
-  expect(await movableTypesAfter(120_000)).toEqual([]);
-  expect(await movableTypesAfter(9_000)).toEqual([]);
-  expect(await movableTypesAfter(1_100)).toEqual(['cart']);
-  expect(await movableTypesAfter(20_000)).toEqual(['cart', 'idle']);
+  const copying = { stateVersions: { cart: noStateVersion } };
+  const duringCopy = hosts.map((host) => (host.id === 1 ? { ...host, ...copying } : host));
+  await advance(120_000, duringCopy);
+  loadAdvisor.planIfDue(hosts);
+  return { loadAdvisor, advance };
+}
+
+test('a node that has copied a store gets busy shards ten seconds later, and idle ones once it is warm', async () => {
+  const { loadAdvisor, advance } = await afterCopy();
+  const movableTypes = (): string[] =>
+    ['cart', 'idle'].filter((type) => loadAdvisor.allowsCountBalancingMove(type, 0, 0, 1));
+  await advance(5_000);
+  expect(movableTypes()).toEqual([]);
+  await advance(5_000);
+  expect(movableTypes()).toEqual(['cart']);
+  await advance(20_000);
+  expect(movableTypes()).toEqual(['cart', 'idle']);
+});
+
+test('the measurements of a node during its copy of a store move no shards to it', async () => {
+  const { loadAdvisor, advance } = await afterCopy();
+  await advance(5_000);
+  expect(loadAdvisor.plannedMoves('cart')).toEqual([]);
+  await advance(10_000);
+  expect(loadAdvisor.plannedMoves('cart')).not.toEqual([]);
 });
 
 test.each([

@@ -150,6 +150,7 @@ export class HostLoads {
     if (count < host.unreadableTypeCount && nowMs >= host.startedAtMs) {
       host.startedAtMs = nowMs + startMs;
       host.warmAtMs = nowMs + warmUpIntervalCount * this.#intervalMs;
+      host.recent = [];
     }
     host.unreadableTypeCount = count;
   }
