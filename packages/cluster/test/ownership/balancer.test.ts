@@ -184,10 +184,10 @@ test('the start of a node is over after ten seconds, also without another report
 });
 
 /**
- * Lets a node without shards copy a store for two minutes, beside a busy node. The returned `advance` lets time pass
+ * Lets a node without shards copy a store for `copyMs`, beside a busy node. The returned `advance` lets time pass
  * after the copy, while both nodes report their load every five seconds.
  */
-async function afterCopy() {
+async function afterCopy(copyMs = 120_000) {
   const simulation = new Simulation();
   const idle = { load: 0.1, shards: 0, report: { number: 0, busyKinds: [] } };
   const nodes = [{ load: 0.91, shards: 90 }, idle];
@@ -209,7 +209,7 @@ async function afterCopy() {
   };
   const copying = { stateVersions: { cart: noStateVersion } };
   const duringCopy = hosts.map((host) => (host.id === 1 ? { ...host, ...copying } : host));
-  await advance(120_000, duringCopy);
+  await advance(copyMs, duringCopy);
   loadAdvisor.planIfDue(hosts);
   return { loadAdvisor, advance };
 }
@@ -224,6 +224,13 @@ test('a node that has copied a store gets busy shards ten seconds later, and idl
   expect(movableTypes()).toEqual(['cart']);
   await advance(20_000);
   expect(movableTypes()).toEqual(['cart', 'idle']);
+});
+
+test('a store that becomes readable during the start of a node does not extend that start', async () => {
+  const { loadAdvisor, advance } = await afterCopy(5_000);
+  expect(loadAdvisor.allowsCountBalancingMove('cart', 0, 0, 1)).toBe(false);
+  await advance(5_000);
+  expect(loadAdvisor.allowsCountBalancingMove('cart', 0, 0, 1)).toBe(true);
 });
 
 test('the measurements of a node during its copy of a store move no shards to it', async () => {
