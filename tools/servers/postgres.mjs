@@ -73,7 +73,7 @@ const packages = () => missingPackages('postgresql').filter((name) => !unneeded.
 
 /** Returns the notice that the PostgreSQL tests are skipped. */
 export function postgresBanner(why) {
-  return `\n  !! The tests against a real PostgreSQL are SKIPPED: ${why}.\n  !! Install it, or set POSTGRES_BIN to the folder that has postgres and initdb.\n`;
+  return `\n  !! The tests against a real PostgreSQL are SKIPPED: ${why}.\n  !! Install it, or set POSTGRES_BIN to the folder that has postgres, initdb and pg_ctl.\n`;
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) console.log(JSON.stringify(findPostgres()));
