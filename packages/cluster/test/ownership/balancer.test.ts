@@ -200,7 +200,7 @@ async function afterCopy(copyMs = 120_000) {
   let number = 1;
   const advance = async (forMs: number, current = hosts): Promise<void> => {
     for (let passedMs = 0; passedMs < forMs; passedMs += 5_000) {
-      await simulation.advance(5_000);
+      await simulation.advance(Math.min(5_000, forMs - passedMs));
       number += 1;
       for (const report of reports)
         loadAdvisor.recordReport({ nodeId: `${report.host}`, incarnation: 1 }, { ...report, number });
@@ -218,9 +218,9 @@ test('a node that has copied a store gets busy shards ten seconds later, and idl
   const { loadAdvisor, advance } = await afterCopy();
   const movableTypes = (): string[] =>
     ['cart', 'idle'].filter((type) => loadAdvisor.allowsCountBalancingMove(type, 0, 0, 1));
-  await advance(5_000);
+  await advance(9_000);
   expect(movableTypes()).toEqual([]);
-  await advance(5_000);
+  await advance(1_000);
   expect(movableTypes()).toEqual(['cart']);
   await advance(20_000);
   expect(movableTypes()).toEqual(['cart', 'idle']);
