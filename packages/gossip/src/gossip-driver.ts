@@ -3,7 +3,7 @@
 
 import type { MembershipEvent, NodeId, Timer } from '@actor/core';
 import type { MembershipContext, PeerIdentity } from '@actor/core/plugin';
-import { eventsRemembered, Gossip, type Recipient, type SwimSettings, tableMaxBytes } from './core/index.ts';
+import { eventsRemembered, Gossip, type SwimSettings, tableMaxBytes } from './core/index.ts';
 import type { SharedStates } from './crdt/shared-states.ts';
 import type { ResolvedOptions } from './options.ts';
 import { DatagramLinks } from './udp/datagram-links.ts';
@@ -140,7 +140,7 @@ export class GossipDriver {
     this.#lastStepMs = wallMs;
     body(this.protocol, runtime.monotonicMs());
     const { letters, members, entries, events, gaps, admittedBy, hasLeft } = this.protocol.take();
-    for (const { to, message } of letters) this.#send(to, encodeMessage(message));
+    for (const { to, message } of letters) this.#links.send(to, encodeMessage(message));
     for (const event of members) onMembershipEvent(event);
     shared.changed(entries);
     this.#warnIfSharedStateFull();
@@ -188,18 +188,5 @@ export class GossipDriver {
       this.#context.logger.warn({ entriesMax }, message);
     }
     this.#wasSharedStateFull = isFull;
-  }
-
-  #send(to: Recipient, message: Uint8Array): void {
-    const { members } = this.protocol;
-    const row = members.find(to.nodeId);
-    const isMember = row !== undefined && members.isLive(row);
-    this.#links.send(to, message);
-    if (!isMember) return;
-    // The `send` call above stored `to.address` in the address book, which all plugins share. That address
-    // may be outdated, for example if it came from a peer's ping request. Restore the address from the member
-    // table, so that other plugins don't send to the old one.
-    const { address } = members.about(row);
-    if (address !== to.address) this.#context.addresses.learn(to.nodeId, address);
   }
 }

@@ -40,9 +40,9 @@ export function hostileChannel({
       sent(frame.subarray(headBytes));
       return carry(to, frame, (copy) => void channel.sendInPlace(to, copy));
     },
-    send: (to, bytes) => {
+    send: (to, bytes, address) => {
       sent(bytes);
-      return carry(to, bytes, (copy) => void channel.send(to, copy));
+      return carry(to, bytes, (copy) => void channel.send(to, copy, address));
     },
     receive: (listener) => channel.receive(listener),
     onLink: (listener) => channel.onLink(listener),

@@ -126,8 +126,8 @@ class ForwardingChannel implements Channel {
     for (const peer of [...this.#linkedPeers.values()]) this.#onLinkChange(peer, false);
   }
 
-  send(to: NodeId, bytes: Uint8Array): boolean {
-    return this.#targetChannel?.send(to, bytes) === true;
+  send(to: NodeId, bytes: Uint8Array, address?: NodeAddress): boolean {
+    return this.#targetChannel?.send(to, bytes, address) === true;
   }
 
   sendInPlace(to: NodeId, frame: Uint8Array, tail?: Uint8Array): boolean {

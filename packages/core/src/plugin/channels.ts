@@ -190,8 +190,11 @@ export class NamedChannel implements Channel {
     return true;
   }
 
-  send(to: NodeId, bytes: Uint8Array): boolean {
-    const address = this.#options.addressOf(to);
+  send(
+    to: NodeId,
+    bytes: Uint8Array,
+    address: NodeAddress | undefined = this.#options.addressOf(to),
+  ): boolean {
     return address !== undefined && this.sendTo(address, bytes);
   }
 

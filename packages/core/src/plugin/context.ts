@@ -17,9 +17,11 @@ export interface Channel {
    * Queues bytes for a node and takes ownership of them. Returns false, and queues nothing, if no address is
    * known, the queue is full, or the peer accepts only smaller frames. It never blocks, and never throws
    * because of a peer.
+   * @param address - The address for this message only, such as that of an earlier incarnation of the node. By default,
+   * it is the one in the address book.
    * @throws {@link ActorError} ACTOR_FRAME_TOO_LARGE if the bytes exceed the transport's frame size.
    */
-  send(to: NodeId, bytes: Uint8Array): boolean;
+  send(to: NodeId, bytes: Uint8Array, address?: NodeAddress): boolean;
   /** The largest message that fits a frame of the transport, in bytes. */
   readonly frameMaxBytes: number;
   /** The number of header bytes that the channel puts before each message. */
@@ -126,7 +128,7 @@ export interface AddressBook {
   nodeAt(address: NodeAddress): NodeId | undefined;
   /** Resolves with true if no process listens at the address. It is present if the transport has `isRefused`. */
   readonly isRefused?: ((address: NodeAddress) => Promise<boolean>) | undefined;
-  /** Sets the address to which messages for the node are sent. */
+  /** Sets the address to which all plugins send their messages for the node, until it changes again. */
   learn(nodeId: NodeId, address: NodeAddress): void;
   forget(nodeId: NodeId): void;
 }

@@ -90,6 +90,21 @@ describe('a channel', () => {
     expect(channel.send('b', bytes(1))).toBe(false);
   });
 
+  test('the address of one message does not replace the one in the address book', async () => {
+    const [a, b, c] = [await start('a'), await start('b'), await start('c')];
+    const received: string[] = [];
+    for (const { context } of [b, c])
+      context
+        .channel('x', 'user')
+        .receive((_, payload) => void received.push(`${context.nodeId} ${String(payload)}`));
+    const channel = a.context.channel('x', 'user');
+    a.addresses.learn('b', b.address());
+    channel.send('b', bytes(1), c.address());
+    channel.send('b', bytes(2));
+    await simulation.advance(1);
+    expect(received.toSorted()).toEqual(['b 2', 'c 1']);
+  });
+
   test('one name always returns the same channel, which has one listener at a time', async () => {
     const a = await start('a');
     const channel = a.context.channel('x', 'user');

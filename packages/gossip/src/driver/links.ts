@@ -17,7 +17,6 @@ export interface Links {
 }
 
 export class ChannelLinks implements Links {
-  readonly #addresses: MembershipContext['addresses'];
   readonly #channel: Channel;
   #subscriptions: readonly Unsubscribe[] = [];
 
@@ -25,8 +24,7 @@ export class ChannelLinks implements Links {
    * @throws {@link ActorError} ACTOR_CONFIG_INVALID if the transport's frames are smaller than
    * `largestBytes`.
    */
-  constructor(context: Pick<MembershipContext, 'addresses' | 'channel'>, largestBytes: number) {
-    this.#addresses = context.addresses;
+  constructor(context: Pick<MembershipContext, 'channel'>, largestBytes: number) {
     this.#channel = context.channel('gossip', 'control');
     if (this.#channel.frameMaxBytes >= largestBytes) return;
     const message = `Gossip needs frames of ${largestBytes} bytes, but the transport allows only ${this.#channel.frameMaxBytes}: raise its frameMaxBytes, or lower gossip.valueMaxBytes.`;
@@ -45,8 +43,7 @@ export class ChannelLinks implements Links {
   }
 
   send({ nodeId, address }: Recipient, message: Uint8Array): void {
-    this.#addresses.learn(nodeId, address);
-    this.#channel.send(nodeId, message);
+    this.#channel.send(nodeId, message, address);
   }
 
   stop(): Promise<void> {

@@ -12,7 +12,6 @@ import {
   type MembershipEvent,
   type Metadata,
   type NodeAddress,
-  type NodeId,
   parseAddress,
   type Timer,
   type Unsubscribe,
@@ -32,6 +31,7 @@ import {
   type HeartbeatTiming,
   heartbeatTiming,
 } from './heartbeat-options.ts';
+import type { SendEffect } from './membership-sender.ts';
 import type { MembershipMessage } from './messages.ts';
 import { Handshakes } from '../remoting/handshakes.ts';
 import { NodeChannel } from '../remoting/node-channel.ts';
@@ -235,8 +235,7 @@ export class HeartbeatMembership implements Membership {
     for (const effect of effects) {
       switch (effect.kind) {
         case 'send':
-          if (effect.address !== undefined) this.#context.addresses.learn(effect.to, effect.address);
-          this.#send(effect.to, effect.message);
+          this.#send(effect);
           break;
         case 'event':
           this.#publishEvent(effect.event);
@@ -251,10 +250,10 @@ export class HeartbeatMembership implements Membership {
     }
   }
 
-  #send(to: NodeId, message: MembershipMessage): void {
+  #send({ to, message, address }: SendEffect): void {
     try {
       // If the channel drops the heartbeat, there is no need to retry: the next heartbeat replaces it.
-      this.#channel.send(to, message);
+      this.#channel.send(to, message, address);
     } catch (error) {
       this.#context.logger.error(
         { err: error, peer: to },

@@ -10,7 +10,7 @@ export interface SendEffect {
   readonly kind: 'send';
   readonly to: NodeId;
   readonly message: MembershipMessage;
-  /** The peer's address. It is set for non-members, which may be missing from the address book. */
+  /** The peer's address. It is set for a non-member, which the address book may lack or know as a newer incarnation. */
   readonly address?: NodeAddress;
 }
 

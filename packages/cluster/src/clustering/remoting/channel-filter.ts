@@ -1,6 +1,6 @@
 // Cuts a node off from channels: frames from it are dropped, and frames for it are rejected.
 
-import type { NodeId, Unsubscribe } from '@actor/core';
+import type { NodeAddress, NodeId, Unsubscribe } from '@actor/core';
 import type { Channel, PluginContext } from '@actor/core/plugin';
 
 /** Returns a context whose channels exchange nothing with a node while `isCutOff` returns true for it. */
@@ -38,8 +38,8 @@ class FilteredChannel implements Channel {
     return this.#inner.ownFrames;
   }
 
-  send(to: NodeId, bytes: Uint8Array): boolean {
-    return !this.#isCutOff(to) && this.#inner.send(to, bytes);
+  send(to: NodeId, bytes: Uint8Array, address?: NodeAddress): boolean {
+    return !this.#isCutOff(to) && this.#inner.send(to, bytes, address);
   }
 
   sendInPlace(to: NodeId, frame: Uint8Array, tail?: Uint8Array): boolean {

@@ -1,7 +1,7 @@
 // Sends and receives the typed messages of one protocol between nodes. Delivery is not guaranteed, and a protocol retries
 // if it needs to. A listener gets only valid messages.
 
-import { isActorError, type NodeId, type Unsubscribe } from '@actor/core';
+import { isActorError, type NodeAddress, type NodeId, type Unsubscribe } from '@actor/core';
 import type { Channel, PeerIdentity, PluginContext } from '@actor/core/plugin';
 import type { Handshakes } from './handshakes.ts';
 import { formOf, type FrameForm, type NodeProtocol } from './node-protocol.ts';
@@ -29,8 +29,8 @@ export class NodeChannel<Message> {
   }
 
   /** See {@link Channel.send}. @throws {@link ActorError} ACTOR_FRAME_TOO_LARGE */
-  send(to: NodeId, message: Message): boolean {
-    return this.#channel.send(to, this.#protocol.encode(message, this.#formFor(to)));
+  send(to: NodeId, message: Message, address?: NodeAddress): boolean {
+    return this.#channel.send(to, this.#protocol.encode(message, this.#formFor(to)), address);
   }
 
   /** Sends the first of the messages that fits into a frame and into `maxBytes`. Returns false if it sent none. */

@@ -77,6 +77,23 @@ export const membershipFailureCases: readonly MembershipCase[] = [
     },
   },
   {
+    name: 'a member that restarts at another address stays reachable while a join still waits for its old incarnation',
+    run: async (harness) => {
+      const [a, b] = await harness.startCluster('a', 'b');
+      await harness.settle(b.membership.leave());
+      await harness.settle(b.membership.stop());
+      // The transport of `b` still responds, so the join repeats its request.
+      const join = a.membership.join([b.address]).catch(() => {});
+      await harness.fixture.pass(100);
+      b.crash();
+      const restarted = await harness.start('b', { incarnation: 2 });
+      await harness.join(restarted, a);
+      await harness.settle(join);
+      await harness.fixture.pass(30_000);
+      assert.deepEqual(restarted.log(), ['member-up a#1']);
+    },
+  },
+  {
     name: 'a stall of three heartbeats causes no member to be declared dead',
     run: async (harness) => {
       const members = await harness.startCluster('a', 'b', 'c');
