@@ -1,5 +1,5 @@
-// Connects the pure gossip protocol to the network, the clock and the address book. It passes inputs to the
-// protocol and carries out the resulting effects.
+// Connects the pure gossip protocol to the network and the clock. It passes inputs to the protocol and
+// carries out the resulting effects.
 
 import type { MembershipEvent, NodeId, Timer } from '@actor/core';
 import type { MembershipContext, PeerIdentity } from '@actor/core/plugin';

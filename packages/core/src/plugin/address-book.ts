@@ -37,6 +37,8 @@ export class NodeAddressBook implements AddressBook {
   readonly isRefused: AddressBook['isRefused'];
   readonly #options: NodeAddressBookOptions;
   readonly #entries = new Map<NodeId, AddressEntry>();
+  /** The newest incarnation of each node whose link is up. Such a node stays reachable after `forget`. */
+  readonly #linkedPeers = new Map<NodeId, PeerIdentity>();
   /** The node that last replied at each dialled address. */
   readonly #nodeByAddress = new Map<string, NodeId>();
   readonly #pendingConnects = new Map<number, PendingConnect>();
@@ -49,6 +51,8 @@ export class NodeAddressBook implements AddressBook {
     this.#nonce = firstRequestId(options.runtime);
     options.channels.onLink((peer, up) => {
       if (up) this.#onLinkUp(peer);
+      else if (this.#linkedPeers.get(peer.nodeId)?.incarnation === peer.incarnation)
+        this.#linkedPeers.delete(peer.nodeId);
     });
     options.channels.hostChannel.receive((from, bytes) => this.#receive(from, bytes));
     options.transport.onDialFailed?.((to, error) => {
@@ -61,7 +65,7 @@ export class NodeAddressBook implements AddressBook {
   }
 
   addressOf(nodeId: NodeId): NodeAddress | undefined {
-    return this.#entries.get(nodeId)?.address;
+    return this.#find(nodeId)?.address;
   }
 
   nodeAt(address: NodeAddress): NodeId | undefined {
@@ -71,7 +75,7 @@ export class NodeAddressBook implements AddressBook {
   learn(nodeId: NodeId, address: NodeAddress): void {
     this.#setAndEvictOldest(this.#entries, nodeId, {
       address,
-      incarnation: this.#entries.get(nodeId)?.incarnation ?? 0,
+      incarnation: this.#find(nodeId)?.incarnation ?? 0,
     });
   }
 
@@ -119,12 +123,16 @@ export class NodeAddressBook implements AddressBook {
     for (const attempt of [...this.#pendingConnects.values()]) attempt.fail(stoppedError());
   }
 
+  #find(nodeId: NodeId): AddressEntry | undefined {
+    return this.#entries.get(nodeId) ?? this.#linkedPeers.get(nodeId);
+  }
+
   #onLinkUp(peer: PeerIdentity): void {
-    const known = this.#entries.get(peer.nodeId);
-    // The link is ignored if a newer incarnation of the peer is already known. A link to the old incarnation
-    // can still come up late.
-    if (known !== undefined && known.incarnation > peer.incarnation) return;
-    this.#setAndEvictOldest(this.#entries, peer.nodeId, peer);
+    const { nodeId, incarnation } = peer;
+    // A link to an old incarnation can come up late, and must not replace a newer one.
+    const replaces = (known: AddressEntry | undefined): boolean => (known?.incarnation ?? 0) <= incarnation;
+    if (replaces(this.#linkedPeers.get(nodeId))) this.#linkedPeers.set(nodeId, peer);
+    if (replaces(this.#find(nodeId))) this.#setAndEvictOldest(this.#entries, nodeId, peer);
   }
 
   #recordNodeAt(address: NodeAddress, nodeId: NodeId): void {

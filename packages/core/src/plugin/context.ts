@@ -17,8 +17,8 @@ export interface Channel {
    * Queues bytes for a node and takes ownership of them. Returns false, and queues nothing, if no address is
    * known, the queue is full, or the peer accepts only smaller frames. It never blocks, and never throws
    * because of a peer.
-   * @param address - The address for this message only, such as that of an earlier incarnation of the node. By default,
-   * it is the one in the address book.
+   * @param address - Sends this message to the process at this address, such as an earlier incarnation of the node,
+   * instead of the one in the address book. The book doesn't change.
    * @throws {@link ActorError} ACTOR_FRAME_TOO_LARGE if the bytes exceed the transport's frame size.
    */
   send(to: NodeId, bytes: Uint8Array, address?: NodeAddress): boolean;
@@ -128,7 +128,11 @@ export interface AddressBook {
   nodeAt(address: NodeAddress): NodeId | undefined;
   /** Resolves with true if no process listens at the address. It is present if the transport has `isRefused`. */
   readonly isRefused?: ((address: NodeAddress) => Promise<boolean>) | undefined;
-  /** Sets the address to which all plugins send their messages for the node, until it changes again. */
+  /**
+   * Sets the address to which all plugins send their messages for the node. A new link sets it too, unless a newer
+   * incarnation is known.
+   */
   learn(nodeId: NodeId, address: NodeAddress): void;
+  /** Removes the node's address. If a link to the node is up, messages reach it until that link goes down. */
   forget(nodeId: NodeId): void;
 }

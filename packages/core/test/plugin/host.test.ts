@@ -210,6 +210,19 @@ describe('the address book', () => {
     expect(received).toHaveLength(1);
   });
 
+  test('a forgotten node stays reachable until its link goes down', async () => {
+    const a = await start('a');
+    const channel = a.context.channel('x', 'user');
+    // The node has restarted with its clock set back.
+    for (const isUp of [true, false]) transportOf(a).link(peer('n', 3), isUp);
+    transportOf(a).link(peer('n', 2), true);
+    a.addresses.forget('n');
+    transportOf(a).link(peer('n', 1), false);
+    expect(channel.send('n', bytes())).toBe(true);
+    transportOf(a).link(peer('n', 2), false);
+    expect(channel.send('n', bytes())).toBe(false);
+  });
+
   test('a full address book evicts the least recently updated node', async () => {
     const a = await start('a');
     const others = Array.from({ length: 16_382 }, (_, index) => `n${index}`);

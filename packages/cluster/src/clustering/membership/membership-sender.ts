@@ -10,7 +10,7 @@ export interface SendEffect {
   readonly kind: 'send';
   readonly to: NodeId;
   readonly message: MembershipMessage;
-  /** The peer's address. It is set for a non-member, which the address book may lack or know as a newer incarnation. */
+  /** The address of a non-member. The address book may have no entry for it, or that of a newer incarnation. */
   readonly address?: NodeAddress;
 }
 
