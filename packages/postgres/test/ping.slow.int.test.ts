@@ -197,8 +197,12 @@ describe.skipIf(!hasPostgres)('the ping of the store', () => {
     let isBroken = false;
     const proxy = createServer((client) => {
       sockets.push(client.on('error', () => {}));
-      if (!isBroken) client.pipe(connect(`${server.dir}/.s.PGSQL.5432`).on('error', () => {})).pipe(client);
-      else if (fault === 'are closed') client.resume().end();
+      if (!isBroken) {
+        const upstream = connect(`${server.dir}/.s.PGSQL.5432`).on('error', () => {});
+        // Without its client, the socket would stop reading, and so never notice that the server has closed it.
+        client.on('close', () => upstream.destroy());
+        client.pipe(upstream).pipe(client);
+      } else if (fault === 'are closed') client.resume().end();
     });
     await once(proxy.listen(0, '127.0.0.1'), 'listening');
     onTestFinished(() => void proxy.close());
