@@ -100,6 +100,9 @@ export async function restore(fixture: StoredData, isSameServer: boolean): Promi
   const location = server.connectionString.replace('/postgres?', `/${name}?`);
   await runSql(server.connectionString, `create database ${name}`);
   await runSql(location, fixture.sql);
+  // The database's own clock ends the retention of a deleted entity's events, a week after the fixture was written.
+  if (fixture.sql.includes('CREATE TABLE actor.entity_deletion '))
+    await runSql(location, 'update actor.entity_deletion set kept_until = now() + (kept_until - deleted_at)');
   if (isSameServer) await runSql(location, sameServerSql(fixture.sql));
   return location;
 }
