@@ -1,6 +1,7 @@
 // An entity type is bound to its store, and a node with another store refuses that type.
 
 import {
+  ActorError,
   ask,
   durable,
   memoryStateStore,
@@ -10,7 +11,8 @@ import {
   type StateStoreFactory,
   tell,
 } from '@actor/core';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { ClusterChanges } from '../../src/clustering/ownership/cluster-changes.ts';
 import { type ClusterConfig, replicatedState } from '../../src/index.ts';
 import { World } from '../world.ts';
 
@@ -189,6 +191,43 @@ test('a new type is bound although its store is unreachable at the first start',
   await world.simulation.runUntil(() => world.node('a').health().ready);
   expect(await add('a', 1)).toEqual(each(1));
 });
+
+test.each([
+  ['a new type', false],
+  ['a bound type', true],
+])(
+  'while the store of %s can’t be checked for lack of a quorum, every error is retryable',
+  async (_, isBound) => {
+    const { world, start, add } = setUp();
+    const { simulation } = world;
+    const { store, server } = database('late');
+    if (isBound) await start({ a: store, b: store, c: store });
+    server.isDown = true;
+    await start({ a: store, b: store, c: store });
+    const noQuorum = new ActorError('ACTOR_NO_QUORUM', 'no leader has confirmed the read', {
+      outcome: 'none',
+    });
+    const catchUp = vi.spyOn(ClusterChanges.prototype, 'catchUp').mockRejectedValue(noQuorum);
+    onTestFinished(() => catchUp.mockRestore());
+    server.isDown = false;
+    await simulation.advance(2_000);
+
+    const wallets = world.node('a').entities(Wallet);
+    const calls = [
+      () => wallets.get('1').ask.add(1),
+      () => wallets.exists('1'),
+      () => wallets.reminders('1'),
+    ];
+    for (const call of calls)
+      await expect(simulation.settle<unknown>(call())).rejects.toMatchObject({
+        retryable: true,
+        outcome: 'none',
+        message: expect.stringContaining(noQuorum.message),
+      });
+    catchUp.mockRestore();
+    expect(await add('a', 1)).toEqual(each(1));
+  },
+);
 
 test('a type that has run without a binding is bound only to a store on which it has run', async () => {
   const { start, add, refusalOf, right, wrong } = await startWithMoney(withoutIdentity);

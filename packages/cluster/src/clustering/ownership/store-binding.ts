@@ -50,7 +50,10 @@ export function withAgreedBinding<T extends BindableType>(before: T | undefined,
 /** The bindings in this node's copy of the shard table. */
 export interface StoreBindings {
   of(type: string): StoreBinding;
-  /** Waits until the copy has every committed change. */
+  /**
+   * Waits until the copy has every committed change. A store can't be used before that, so a lost quorum counts as an
+   * outage of the store.
+   */
   catchUp(): Promise<void>;
   /**
    * Proposes the binding whenever this node registers. If it is newer, and the node has the type, registers again now.
