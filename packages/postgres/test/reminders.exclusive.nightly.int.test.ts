@@ -1,8 +1,9 @@
+// A load test whose three nodes share one event loop, so they lose their leases if other tests take the processor.
 import { ClusterManager } from '@actor/cluster';
 import { durable, isActorError, message, protocol, silentLogger, systemRuntime, tell } from '@actor/core';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { Client } from 'pg';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 
 import { postgres } from '../src/index.ts';
 import { hasPostgres, PostgresServer } from './server.int.ts';
@@ -36,6 +37,7 @@ test.skipIf(!hasPostgres)(
   '10,000 reminders due within one second are each handled once while a node shuts down',
   async () => {
     const server = new PostgresServer();
+    onTestFinished(() => server.remove());
     await server.start();
     // The nodes' wall clock jumps towards the due time once all reminders are set. It must not stop meanwhile,
     // because a node treats that as a clock that was set back, and gives up its lease.
@@ -55,6 +57,7 @@ test.skipIf(!hasPostgres)(
       });
       return { node, orders: node.entities(order, { store: db.state }) };
     });
+    onTestFinished(async () => void (await Promise.all(nodes.map(({ node }) => node.stop()))));
     await Promise.all(nodes.map(({ node }) => node.start()));
 
     dueMs = wallMs() + 3_600_000;
@@ -72,6 +75,7 @@ test.skipIf(!hasPostgres)(
 
     const client = new Client({ connectionString: server.connectionString });
     await client.connect();
+    onTestFinished(() => client.end());
     const told = `select count(*)::int as handled, max((state->0->>'rings')::int) as most, max((state->0->>'lateMs')::int) as late
       from actor.entity where key like 'order/%' and state is not null`;
     const look = async () => (await client.query(told)).rows[0];
@@ -81,9 +85,5 @@ test.skipIf(!hasPostgres)(
     const { most, late } = await look();
     console.log(`The last of ${count} reminders was handled ${late} ms after the first was due.`);
     expect(most).toBe(1);
-
-    await client.end();
-    await Promise.all(nodes.map(({ node }) => node.stop()));
-    await server.remove();
   },
 );
