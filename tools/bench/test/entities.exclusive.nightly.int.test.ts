@@ -1,4 +1,5 @@
-// A load test whose calls and garbage collections keep two cores busy.
+// A load test whose calls and garbage collections keep two cores busy. On Node.js 24, the young generation is as
+// large as this old one, so full collections follow each other without a pause.
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
@@ -10,4 +11,4 @@ test('keyed calls to more entities than the heap can hold fail no call', () => {
   const { stderr, stdout, status } = spawnSync(process.execPath, args, { encoding: 'utf8' });
   expect(status, stdout + stderr).toBe(0);
   expect(stdout).toContain('Failed calls: 0. Lost leases: 0.');
-}, 240_000);
+}, 900_000);
