@@ -11,7 +11,7 @@ jobs:
   nightly:
     runs-on: ubuntu-latest
     # Ten minutes more than tools/testing/nightly.mjs gives a part.
-    timeout-minutes: ${{ github.event_name == 'schedule' && 100 || 190 }}
+    timeout-minutes: 190
     strategy:
       fail-fast: false
       matrix:

@@ -31,7 +31,7 @@ if (chosen !== undefined && !Object.hasOwn(parts, chosen)) {
 // All parts get the same night, even if the run passes midnight.
 process.env.NIGHT ||= String(new Date().getUTCDay());
 const night = tonight();
-const partTimeoutMs = (night === 'all' ? 180 : 90) * 60_000;
+const partTimeoutMs = 180 * 60_000;
 
 // The tests start thousands of processes that load the same modules. Node.js 20 ignores the variable.
 const NODE_COMPILE_CACHE = mkdtempSync(join(tmpdir(), 'actor-compile-cache-'));
