@@ -1,5 +1,5 @@
-// A load test whose calls and garbage collections keep two cores busy. On Node.js 24, the young generation is as
-// large as this old one, so full collections follow each other without a pause.
+// A load test whose calls and garbage collections keep two cores busy. On Node.js 24, the young generation may
+// grow to almost the 200 MB that the old one gets here, and V8 then runs full collections without a pause.
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
