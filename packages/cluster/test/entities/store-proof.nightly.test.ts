@@ -192,11 +192,27 @@ test('a new type is bound although its store is unreachable at the first start',
   expect(await add('a', 1)).toEqual(each(1));
 });
 
+test('if a store throws the error of its driver at the start, a call that finds no owner is retryable', async () => {
+  const { world } = setUp();
+  const { store, server } = database('late');
+  server.isDown = true;
+  const nodes = ['a', 'b', 'c'].map((name) => world.make(name, world.withRaft(name)));
+  for (const node of nodes) node.entities(wallet, { store, where: { zone: 'none' } });
+  await world.simulation.settle(Promise.all(nodes.map((node) => node.start())));
+  await world.simulation.advance(5_000);
+  const call = world.node('a').entities(Wallet).get('1').ask.add(1);
+  await expect(world.simulation.settle(call)).rejects.toMatchObject({
+    retryable: true,
+    outcome: 'none',
+    message: expect.stringContaining('no route to host'),
+  });
+});
+
 test.each([
   ['a new type', false],
   ['a bound type', true],
 ])(
-  'while the store of %s can’t be checked for lack of a quorum, every error is retryable',
+  'while the store of %s can’t be checked for lack of a quorum, calls fail with a retryable error',
   async (_, isBound) => {
     const { world, start, add } = setUp();
     const { simulation } = world;

@@ -151,6 +151,15 @@ test.each<[string, () => Promise<never>]>([
   expect(await failures()).toEqual([]);
 });
 
+test('a call that times out just after its load was fenced off is retryable', async () => {
+  outage = () => Promise.reject(new ActorError('ACTOR_LEASE_LOST', 'fenced off'));
+  const call = world.node('b').entities(Cart).get('1').ask.add(undefined, { timeoutMs: 150 });
+  await expect(world.simulation.settle(call)).rejects.toMatchObject({
+    retryable: true,
+    message: expect.stringContaining('fenced off'),
+  });
+});
+
 test('an error that the store calls permanent is not retryable', async () => {
   await world.simulation.settle(activate('1'));
   outage = () => Promise.reject(new ActorError('ACTOR_STORAGE_IO', 'permission denied'));

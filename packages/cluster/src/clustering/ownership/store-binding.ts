@@ -51,8 +51,8 @@ export function withAgreedBinding<T extends BindableType>(before: T | undefined,
 export interface StoreBindings {
   of(type: string): StoreBinding;
   /**
-   * Waits until the copy has every committed change. A store can't be used before that, so a lost quorum counts as an
-   * outage of the store.
+   * Waits until the copy has every committed change. A store can't be used without its binding, so an outage of the
+   * consensus counts as one of the store.
    */
   catchUp(): Promise<void>;
   /**
