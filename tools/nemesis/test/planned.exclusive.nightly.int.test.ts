@@ -7,7 +7,8 @@ const small = '--planned --entities 300 --rate 10';
 
 test.for(['raft --disk', 'postgres --operations add-node,remove-node,backup,export'])(
   'planned operations fail no call, and the run leaves no files: %s',
-  { timeout: timeoutMs },
+  // Slow cores count as busy even at this rate, so each of about 20 restarts may wait 20 seconds for the warm-up.
+  { timeout: timeoutMs + 400_000 },
   async (args, context) => {
     context.skip(args.startsWith('postgres') && !hasPostgres);
     const { status, output, keptFiles } = await nemesis(`${args} ${small}`, context);
