@@ -267,7 +267,7 @@ describe.each(['a database', 'a database and a consensus', 'a replicated store']
   });
 });
 
-test('nodes that start at once on a slow store do not keep each other from recording their types', async () => {
+test('nodes that start at once on a slow store wait for one write for each type that they record', async () => {
   const { factory } = database();
   const slowStore: StateStoreFactory = (context) =>
     new Proxy(factory(context), {
@@ -280,10 +280,21 @@ test('nodes that start at once on a slow store do not keep each other from recor
       },
     });
   const names = [...'abcdefghi'];
-  const app = appOf(...[...'tuvwxyz'].map((type) => define(type, () => ({ balance: 0 }))));
+  const app = appOf(...Array.from({ length: 40 }, (_, at) => define(`type${at}`, () => ({ balance: 0 }))));
   for (const name of names)
     app(world.make(name, { joinAddresses: names.map((other) => `${other}.test:1`) }), slowStore);
   await settle(Promise.all(names.map((name) => world.node(name).start())));
-  await advance(25_000);
+  // The forty writes take about eight seconds.
+  await advance(15_000);
   expect(names.map(reasonsOf).join('')).toBe('');
+});
+
+test('a node records a type whose record has been loaded in a high epoch', async () => {
+  const { store, factory } = database();
+  await settle(store.load('wallet:outline', Date.UTC(2026, 0)));
+  appOf(wallet)(world.make('a', { joinAddresses: ['a.test:1'] }), factory);
+  await settle(world.node('a').start());
+  await advance(5_000);
+  expect(reasonsOf('a')).toBe('');
+  expect((await settle(store.read('wallet:outline'))).value).toBeDefined();
 });

@@ -12,7 +12,7 @@
 // This is a stored format. The key is `TYPE:outline`, and the value is the JSON text of `RecordContent`.
 
 import { ActorError, isActorError } from '@actor/core';
-import { backoffMs, messageOf, retry, upgradeHint, withJitter } from '@actor/core/plugin';
+import { backoffMs, messageOf, retry, upgradeHint } from '@actor/core/plugin';
 import type { Ownership } from '../../clustering/ownership/ownership.ts';
 import { outsideAsyncContext } from '../../primitives/async-context.ts';
 import type { EngineContext } from '../context/engine-context.ts';
@@ -63,10 +63,9 @@ interface RecordContent {
 const keyOf = (type: string): string => `${type}:outline`;
 /** The id that `args` gets for the outline, unless the type is a singleton. */
 const sampleId = '0';
-/** A write fails if another node writes the same record at the same time. */
+/** A write fails if another node has stored different bytes since the load. */
 const writeAttemptsMax = 10;
-const writeRetryMinMs = 100;
-const writeRetryMaxMs = 5_000;
+const writeBackoff = { minMs: 100, maxMs: 5_000 };
 const afresh = 'In development, you can instead start afresh: stop the application, and delete its data.';
 
 export class TypeRecord {
@@ -74,7 +73,13 @@ export class TypeRecord {
   readonly #acceptanceWaiters: (() => void)[] = [];
   #outline: readonly [Outline | undefined] | undefined;
   #check: Promise<void> | undefined;
+  /** The running write of all the node's records in the store, if this type has started it. */
   #write: Promise<void> | undefined;
+  /**
+   * All nodes use the lowest epoch that the store accepts, because a load in a higher one would make the writes of the
+   * others fail. The record's version still lets only one of two different writes succeed.
+   */
+  #epoch = 1;
   #isAccepted = false;
   #isStored = false;
   #refusal: ActorError | undefined;
@@ -161,14 +166,9 @@ export class TypeRecord {
 
   async #storeAll(): Promise<void> {
     await this.accept();
-    // All nodes write in the same order. So if two with different outlines start at once, one gets all the types.
-    for (const record of this.#all) {
-      if (record.#isStored) continue;
-      await record.#checkOnce();
-      // The start of the other type reports that it is bound to another store.
-      if (record !== this && (await record.#options.proof.prove().catch(() => false)) === false) continue;
-      await record.#writeOnce();
-    }
+    // A write that another type has started may leave this one out.
+    while (!this.#isStored)
+      await (this.#all.find((record) => record.#write !== undefined) ?? this).#writeOnce();
   }
 
   #checkOnce(): Promise<void> {
@@ -184,39 +184,56 @@ export class TypeRecord {
   }
 
   #writeOnce(): Promise<void> {
-    const { runtime, logger, type } = this.#options;
-    return (this.#write ??= outsideAsyncContext(runtime, async () => {
-      if (this.#isStored) return;
-      try {
-        await this.#writeWithRetries();
-      } catch (error) {
-        if (error === this.#refusal) this.#withdraw();
-        if (!isActorError(error, 'ACTOR_STORAGE_FULL')) throw error;
-        // The node must start, so that it can delete data. Its next start tries again.
-        logger.warn({ err: error, entities: type }, 'failed to record the outline of a state');
-      }
-      this.#isStored = true;
-    }).finally(() => (this.#write = undefined)));
+    const { runtime } = this.#options;
+    return (this.#write ??= outsideAsyncContext(runtime, () =>
+      retry(() => this.#tryWriteAll(), {
+        runtime,
+        shouldRetry: (error, failures) =>
+          isActorError(error, 'ACTOR_LEASE_LOST') && failures < writeAttemptsMax,
+        delayMs: (failures) => backoffMs(writeBackoff, failures),
+      }),
+    ).finally(() => (this.#write = undefined)));
   }
 
-  #writeWithRetries(): Promise<void> {
-    const { runtime } = this.#options;
-    let startMs = 0;
-    const attempt = (): Promise<void> => {
-      startMs = runtime.monotonicMs();
-      return this.#tryWrite();
-    };
-    return retry(attempt, {
-      runtime,
-      shouldRetry: (error, failures) =>
-        isActorError(error, 'ACTOR_LEASE_LOST') && failures < writeAttemptsMax,
-      delayMs: (failures) => {
-        // The backoff must leave time for a whole attempt of another node, or each would keep failing the other's.
-        const minMs = Math.max(writeRetryMinMs, 2 * (runtime.monotonicMs() - startMs));
-        return withJitter(backoffMs({ minMs, maxMs: writeRetryMaxMs }, failures), runtime.random(), 1);
-      },
-    });
+  async #tryWriteAll(): Promise<void> {
+    const writes = await Promise.all(
+      this.#all.map(async (record) => {
+        if (record.#isStored) return undefined;
+        await record.#checkOnce();
+        // The start of the other type reports that it is bound to another store.
+        if (record !== this && (await record.#options.proof.prove().catch(() => false)) === false)
+          return undefined;
+        return record.#isStored ? undefined : record.#prepareWrite().catch(record.#handleWriteError);
+      }),
+    );
+    // All nodes write in the same order. So if two with different outlines start at once, one gets all the types.
+    for (const write of writes) await write?.();
   }
+
+  /** Loads the record, and returns the function that stores this node's part of it. @throws the refusal. */
+  async #prepareWrite(): Promise<() => Promise<void>> {
+    const { store, format, runtime, type } = this.#options;
+    const options = { store, format, runtime, key: keyOf(type), isList: true };
+    const loaded = await EntityState.load(options, this.#epoch);
+    const update = await this.#findUpdate(parse(loaded.restore(() => undefined).state));
+    return async () => {
+      if (update !== undefined)
+        await loaded.save({ state: JSON.stringify(update), receipts: [] }).catch(this.#handleWriteError);
+      this.#isStored = true;
+    };
+  }
+
+  /** Rethrows the error, unless the store is full. */
+  readonly #handleWriteError = (error: unknown): undefined => {
+    const { logger, type } = this.#options;
+    const { epoch } = isActorError(error, 'ACTOR_LEASE_LOST') ? error.details : {};
+    if (typeof epoch === 'number') this.#epoch = Math.max(epoch, this.#epoch + 1);
+    if (error === this.#refusal) this.#withdraw();
+    if (!isActorError(error, 'ACTOR_STORAGE_FULL')) throw error;
+    // The node must start, so that it can delete data. Its next start tries again.
+    logger.warn({ err: error, entities: type }, 'failed to record the outline of a state');
+    this.#isStored = true;
+  };
 
   #withdraw(): void {
     this.#check = undefined;
@@ -224,19 +241,6 @@ export class TypeRecord {
       record.#isAccepted = false;
       this.#options.onLateRefusal(record.#options.type);
     }
-  }
-
-  async #tryWrite(): Promise<void> {
-    const { store, format, runtime, type } = this.#options;
-    // Read first, because a load makes the write of another node fail.
-    const seen = await this.#read();
-    if (seen !== undefined && (await this.#findUpdate(seen)) === undefined) return;
-    const loaded = await EntityState.load(
-      { store, format, runtime, key: keyOf(type), isList: true },
-      undefined,
-    );
-    const update = await this.#findUpdate(parse(loaded.restore(() => undefined).state));
-    if (update !== undefined) await loaded.save({ state: JSON.stringify(update), receipts: [] });
   }
 
   async #read(): Promise<RecordContent | undefined> {
