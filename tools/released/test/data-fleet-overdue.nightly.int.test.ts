@@ -50,4 +50,8 @@ function testThreeDaysLater(fixture: Fixture<ObservedFleet>, backend: Backend): 
   testBulkCalls(copy);
 }
 
-describeFixtures('three days later', testThreeDaysLater, { apps: ['fleet'], isWanted: runsTonight });
+describeFixtures('three days later', testThreeDaysLater, {
+  apps: ['fleet'],
+  isWanted: runsTonight,
+  isConcurrent: () => false,
+});

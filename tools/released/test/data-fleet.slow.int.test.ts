@@ -52,4 +52,5 @@ function testTwoMinutesLater(fixture: Fixture<ObservedFleet>, backend: Backend):
   testBulkCalls(copy);
 }
 
-describeFixtures('two minutes later', testTwoMinutesLater, { apps: ['fleet'] });
+// Each node has about forty entity types. Beside other copies, it would lose its lease, and the handovers would expire.
+describeFixtures('two minutes later', testTwoMinutesLater, { apps: ['fleet'], isConcurrent: () => false });
