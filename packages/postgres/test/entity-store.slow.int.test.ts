@@ -53,6 +53,21 @@ describe.skipIf(!hasPostgres)('entities in PostgreSQL', () => {
     await after.stop();
   });
 
+  test('a load whose row is gone after a rejected claim reports the epoch 0', async () => {
+    const db = postgres({ connectionString: server.connectionString, schema: 'gone' });
+    const store = db.state({ runtime, clusterName: 'test', logger: silentLogger } as never);
+    await store.start();
+    const client = new Client({ connectionString: server.connectionString });
+    await client.connect();
+    await client.query(`
+      create function gone.skip() returns trigger language plpgsql as 'begin return null; end';
+      create trigger skip before insert on gone.entity for each row execute function gone.skip()`);
+    await client.end();
+    const error = await store.load('cart/7', 1).catch((thrown: unknown) => thrown);
+    await store.stop();
+    expect(error).toMatchObject({ code: 'ACTOR_LEASE_LOST', details: { epoch: 0 } });
+  });
+
   test('a save with a history can be retried, and is rejected unless its first event follows the stored version', async () => {
     const db = postgres({ connectionString: server.connectionString, schema: 'history', keepEvents: true });
     const store = db.state({ runtime, clusterName: 'test', logger: silentLogger } as never);
