@@ -291,10 +291,29 @@ test('nodes that start at once on a slow store wait for one write for each type 
 
 test('a node records a type whose record has been loaded in a high epoch', async () => {
   const { store, factory } = database();
-  await settle(store.load('wallet:outline', Date.UTC(2026, 0)));
   appOf(wallet)(world.make('a', { joinAddresses: ['a.test:1'] }), factory);
+  await advance(1);
+  await settle(store.load('wallet:outline', Date.UTC(2026, 0)));
   await settle(world.node('a').start());
   await advance(5_000);
   expect(reasonsOf('a')).toBe('');
   expect((await settle(store.read('wallet:outline'))).value).toBeDefined();
+});
+
+test('a node whose late type is refused also gives up the types that it has not recorded yet', async () => {
+  const store = replicatedState();
+  const joinAddresses = ['a.test:1'];
+  for (const name of 'ab') appOf(note)(world.make(name, { ...world.withRaft(name), joinAddresses }), store);
+  await settle(Promise.all([...'ab'].map((name) => world.node(name).start())));
+  await advance(12_000);
+  appOf(wallet)(world.node('a'), store);
+  await advance(5_000);
+  await settle(entity('a').put({ balance: 500 }));
+  appOf(inCents)(world.node('b'), store);
+  await advance(12_000);
+  const puts = () => [...'0123456789'].map((id) => entity('a', 'note', id).put({ text: id }));
+  await settle(Promise.allSettled(puts()));
+  await advance(12_000);
+  await settle(Promise.all(puts()));
+  expect(reasonsOf('b')).toContain('without a migrate step');
 });

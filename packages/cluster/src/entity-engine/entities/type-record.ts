@@ -196,22 +196,21 @@ export class TypeRecord {
   }
 
   async #tryWriteAll(): Promise<void> {
-    const writes = await Promise.all(
-      this.#all.map(async (record) => {
-        if (record.#isStored) return undefined;
-        await record.#checkOnce();
-        // The start of the other type reports that it is bound to another store.
-        if (record !== this && (await record.#options.proof.prove().catch(() => false)) === false)
-          return undefined;
-        return record.#isStored ? undefined : record.#prepareWrite().catch(record.#handleWriteError);
-      }),
+    const preparing = this.#all.map((record) =>
+      record.#prepareWrite(record === this).catch(record.#handleWriteError),
     );
+    // No load may outlast a failed attempt.
+    await Promise.allSettled(preparing);
     // All nodes write in the same order. So if two with different outlines start at once, one gets all the types.
-    for (const write of writes) await write?.();
+    for (const write of await Promise.all(preparing)) await write?.();
   }
 
-  /** Loads the record, and returns the function that stores this node's part of it. @throws the refusal. */
-  async #prepareWrite(): Promise<() => Promise<void>> {
+  /** Loads the record, and returns the function that stores this node's part of it, if any. @throws the refusal. */
+  async #prepareWrite(isProven: boolean): Promise<(() => Promise<void>) | undefined> {
+    if (!this.#isStored) await this.#checkOnce();
+    if (this.#isStored) return undefined;
+    // The start of this type reports that it is bound to another store.
+    if (!isProven && (await this.#options.proof.prove().catch(() => false)) === false) return undefined;
     const { store, format, runtime, type } = this.#options;
     const options = { store, format, runtime, key: keyOf(type), isList: true };
     const loaded = await EntityState.load(options, this.#epoch);
