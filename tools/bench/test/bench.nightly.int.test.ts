@@ -168,13 +168,14 @@ test.skipIf(!hasPostgres)(
   timeoutMs,
 );
 
-test.skipIf(!hasPostgres)(
-  'the counts benchmark prints WAL, stored bytes and statements',
-  () => {
-    const printed = run(process.execPath, 'dist/cli.js', 'counts', '--quick');
-    expect(printed).toMatch(/\| a job with a random id( +\| +[1-9][\d,]*){4} \|/);
-    expect(printed).toMatch(/\| an ask with your key +\| +Raft on disk( +\| +[1-9][\d,]*){3} \|/);
-    expect(printed).toMatch(/\| a start with 20 types +\| +[1-9][\d,]* \|/);
+test.skipIf(!hasPostgres).each([
+  ['wal', /\| a job with a random id( +\| +[1-9][\d,]*){4} \|/],
+  ['space', /\| an ask with your key +\| +Raft on disk( +\| +[1-9][\d,]*){3} \|/],
+  ['statements', /\| a start with 20 types +\| +[1-9][\d,]* \|/],
+])(
+  'the counts benchmark prints its table "%s"',
+  (table, row) => {
+    expect(run(process.execPath, 'dist/cli.js', 'counts', '--quick', '--only', table)).toMatch(row);
   },
   timeoutMs,
 );
