@@ -5,9 +5,15 @@ import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 
 const here = fileURLToPath(new URL('..', import.meta.url));
+/** Ends a benchmark that hangs. On slow cores that other files share, one has taken eight minutes. */
+const timeoutMs = 900_000;
 
 function run(command: string, ...args: readonly string[]): string {
-  const { stderr, stdout, status } = spawnSync(command, args, { cwd: here, encoding: 'utf8' });
+  const { stderr, stdout, status } = spawnSync(command, args, {
+    cwd: here,
+    encoding: 'utf8',
+    timeout: timeoutMs,
+  });
   expect(status, stdout + stderr).toBe(0);
   return stdout;
 }
@@ -27,7 +33,6 @@ const bench = (...args: readonly string[]): string => {
   expect(printed).not.toContain('Failed rounds');
   return printed;
 };
-const timeoutMs = 240_000;
 
 /**
  * By default, only a few workloads per section run. `BENCH=all` adds the rest, and the peers that are slow to
