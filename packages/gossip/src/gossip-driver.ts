@@ -110,10 +110,10 @@ export class GossipDriver {
   /** Applies new settings. Timers that are already scheduled keep their deadlines. */
   applyOptions({
     keyring,
-    settings: { probeIntervalMs, probeTimeoutMs, gossipIntervalMs },
+    settings: { probeIntervalMs, probeTimeoutMs, gossipIntervalMs, stallTimeoutMs },
   }: ResolvedOptions): void {
     this.#keyring = keyring;
-    Object.assign(this.#settings, { probeIntervalMs, probeTimeoutMs, gossipIntervalMs });
+    Object.assign(this.#settings, { probeIntervalMs, probeTimeoutMs, gossipIntervalMs, stallTimeoutMs });
   }
 
   /** Stops the protocol and cancels its timer. */

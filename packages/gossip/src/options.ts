@@ -115,7 +115,7 @@ export const gossipOptions: OptionTable<GossipOptions, 'preset' | 'udp' | 'membe
 
 export type ValidatedGossipOptions = ReturnType<typeof gossipOptions.read>;
 
-/** Derives the protocol settings from the options and the cluster's heartbeat interval. */
+/** Derives the protocol settings from the options and the cluster's timing. */
 export function resolveOptions(options: ValidatedGossipOptions, timing: Timing): ResolvedOptions {
   const { preset, udp, membersMax, ...limits } = options;
   const profile = profiles[preset ?? 'actor'];
@@ -126,6 +126,7 @@ export function resolveOptions(options: ValidatedGossipOptions, timing: Timing):
     probeIntervalMs,
     probeTimeoutMs: profile.probeTimeoutMs * scale,
     gossipIntervalMs: profile.gossipIntervalMs * scale,
+    stallTimeoutMs: timing.stallTimeoutMs,
     membersMax: membersMax ?? profile.membersMax,
   };
   const keyring = udp === undefined || udp instanceof Keyring ? udp : { secrets: [...udp] };

@@ -165,9 +165,9 @@ export class Incarnation {
   /** Applies the current config and entity options to the built-in components. The caller has already reconfigured the plugins. */
   reconfigure(): void {
     const { currentConfig, timing, types } = this.options;
-    const { gossip, suspectTimeoutMs, stallTimeoutMs, remoting: limits } = currentConfig();
+    const { gossip, suspectTimeoutMs, remoting: limits } = currentConfig();
     const { membership, remoting, entities, coordination } = this.components;
-    const options = { suspectTimeoutMs, stallTimeoutMs };
+    const options = { suspectTimeoutMs };
     if (gossip === undefined) membership?.prepareChange?.({ options, timing, agreed: {} })();
     remoting?.setFlowLimits(limits);
     coordination?.reconfigure();

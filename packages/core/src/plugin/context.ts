@@ -54,6 +54,8 @@ export interface Channel {
 export interface Timing {
   /** The interval between heartbeats to each member. */
   readonly heartbeatIntervalMs: number;
+  /** How long a suspect member whose connections are still open may stay silent before it is declared dead. */
+  readonly stallTimeoutMs: number;
   /** The interval between attempts to find and join other nodes. */
   readonly discoveryIntervalMs: number;
   /** A voter starts an election after having no leader for between one and two times this duration. */

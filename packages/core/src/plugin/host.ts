@@ -97,6 +97,7 @@ export interface PluginHost extends Startable {
 
 export const defaultTiming: Timing = {
   heartbeatIntervalMs: 500,
+  stallTimeoutMs: 5_000,
   discoveryIntervalMs: 5_000,
   electionTimeoutMs: 1_000,
   leaderTimeoutMs: 5_000,

@@ -8,6 +8,7 @@ import type { Timing } from './context.ts';
 export const timingOptions: OptionTable<Overrides<Timing>, keyof Timing> = new OptionTable(
   {
     heartbeatIntervalMs: { rule: rules.positive },
+    stallTimeoutMs: { rule: rules.positive },
     discoveryIntervalMs: { rule: rules.positive },
     electionTimeoutMs: { rule: rules.positive },
     leaderTimeoutMs: { rule: rules.positive },

@@ -368,6 +368,7 @@ describe('a plugin host', () => {
     expect(host.context).toMatchObject({ protocol: 1, incarnation: 1_234, listen: { port: 0 } });
     expect(host.context.timing).toEqual({
       heartbeatIntervalMs: 500,
+      stallTimeoutMs: 5_000,
       discoveryIntervalMs: 5_000,
       electionTimeoutMs: 1_000,
       leaderTimeoutMs: 5_000,

@@ -52,8 +52,7 @@ export function heartbeats(
   options: HeartbeatOptions = {},
 ): (context: MembershipContext) => HeartbeatMembership {
   const resolved = checkHeartbeatOptions(options);
-  return (context) =>
-    new HeartbeatMembership(heartbeatTiming(resolved, context.timing.heartbeatIntervalMs), context, resolved);
+  return (context) => new HeartbeatMembership(heartbeatTiming(resolved, context.timing), context, resolved);
 }
 
 /** The cluster size from which gossip is much cheaper than heartbeats. Reaching it logs a warning. */
@@ -140,7 +139,7 @@ export class HeartbeatMembership implements Membership {
 
   prepareChange(change: PluginChange): () => void {
     const options = heartbeatOptions.changed(heartbeatOptions.read(this.#options), change.options);
-    const timing = heartbeatTiming(options, change.timing.heartbeatIntervalMs);
+    const timing = heartbeatTiming(options, change.timing);
     return () => {
       const hasIntervalChanged = timing.intervalMs !== this.#timing.intervalMs;
       this.#options = options;

@@ -1,6 +1,6 @@
 // Defines and validates the options of the heartbeat membership.
 
-import { optionRules as rules, OptionTable, type SettledOptions } from '@actor/core/plugin';
+import { optionRules as rules, OptionTable, type SettledOptions, type Timing } from '@actor/core/plugin';
 import { throwIfInvalid } from '../../config/config-fault.ts';
 import type { HeartbeatSettings } from './heartbeat-protocol.ts';
 import type { MessageLimits } from './messages.ts';
@@ -16,7 +16,7 @@ export interface HeartbeatOptions {
    * How long a suspect whose connections are still open may stay silent before it is declared dead, in
    * milliseconds. This covers a stalled process, or a machine that vanished without closing its connections.
    * Raise it if event loops can block for many seconds. It must be at least `suspectTimeoutMs`.
-   * @defaultValue 5000, or `suspectTimeoutMs` if that is higher
+   * @defaultValue the host's `timing.stallTimeoutMs`, or `suspectTimeoutMs` if that is higher
    */
   readonly stallTimeoutMs?: number | undefined;
 }
@@ -53,9 +53,10 @@ export function checkHeartbeatOptions(options: HeartbeatOptions): ResolvedHeartb
   return heartbeatOptions.read(options);
 }
 
-/** Applies the defaults that depend on the cluster's heartbeat interval. */
-export function heartbeatTiming(options: ResolvedHeartbeatOptions, intervalMs: number): HeartbeatTiming {
+/** Applies the defaults that depend on the cluster's timing. */
+export function heartbeatTiming(options: ResolvedHeartbeatOptions, timing: Timing): HeartbeatTiming {
+  const intervalMs = timing.heartbeatIntervalMs;
   const { suspectTimeoutMs = Math.max(intervalMs * 3, 1_000) } = options;
-  const { stallTimeoutMs = Math.max(suspectTimeoutMs, 5_000) } = options;
+  const { stallTimeoutMs = Math.max(suspectTimeoutMs, timing.stallTimeoutMs) } = options;
   return { ...limits, intervalMs, suspectTimeoutMs, stallTimeoutMs };
 }
