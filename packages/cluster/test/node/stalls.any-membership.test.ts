@@ -39,12 +39,12 @@ test('a running node applies a change of stallTimeoutMs', async () => {
 });
 
 test.each([
-  ['a minority', ['c']],
-  ['a majority', ['b', 'c']],
+  ['one member', 'j'],
+  ['all other members', 'bcdefghij'],
 ])('a higher stallTimeoutMs does not delay the detection of a crash of %s', async (_, crashed) => {
   const world = new World();
-  await world.of('abc', { stallTimeoutMs: 60_000 });
+  await world.of('abcdefghij', { stallTimeoutMs: 60_000 });
   for (const name of crashed) world.crash(name);
-  await world.simulation.advance(20_000);
+  await world.simulation.advance(25_000);
   for (const name of crashed) expect(world.eventLog('a')).toContain(`dead ${name}`);
 });

@@ -5,6 +5,7 @@ import type { NodeId } from '@actor/core';
 import type { Accusation, Recipient } from '../message.ts';
 import type { SwimSettings } from '../settings.ts';
 import type { MemberTable } from './member-table.ts';
+import { rollCallMinMs } from './roll-call.ts';
 
 export interface DisputeOptions {
   readonly accused: NodeId;
@@ -34,7 +35,7 @@ export class Dispute {
     this.#side = new Set([accused]);
     this.#opponents = new Set([accuser.nodeId]);
     this.#dueMs = nowMs;
-    this.#deadlineMs = nowMs + Math.max(settings.probeIntervalMs, settings.stallTimeoutMs);
+    this.#deadlineMs = nowMs + Math.max(settings.probeIntervalMs, rollCallMinMs);
   }
 
   get dueMs(): number {

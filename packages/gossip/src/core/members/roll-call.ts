@@ -8,6 +8,12 @@ import type { ProbeOrder } from './probe-order.ts';
 /** The sequence number of the pings that count a node's side of a partition. Probes start at 1. */
 export const rollCallSequence = 0;
 
+/**
+ * How long a node waits at least for silent members when it counts its side. This doesn't follow `stallTimeoutMs`,
+ * because those members may have crashed.
+ */
+export const rollCallMinMs = 5_000;
+
 export const isRollCall = (body: Body): boolean => 'sequence' in body && body.sequence === rollCallSequence;
 
 export interface RollCallOptions {

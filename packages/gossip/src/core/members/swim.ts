@@ -16,7 +16,7 @@ import { isSame, type Names } from './names.ts';
 import { ProbeOrder } from './probe-order.ts';
 import { Prober } from './prober.ts';
 import { Quarantine } from './quarantine.ts';
-import { RollCall, rollCallSequence, samplingMs } from './roll-call.ts';
+import { RollCall, rollCallMinMs, rollCallSequence, samplingMs } from './roll-call.ts';
 import { Suspicions, type SuspicionTimeouts } from './suspicions.ts';
 
 export interface SwimOptions extends About {
@@ -249,10 +249,7 @@ export class Swim {
     const { outbox, settings } = this.#options;
     if (this.#rollCall === undefined) {
       if (this.#nextRollCallMs > outbox.nowMs) return;
-      const timeoutMs = Math.max(
-        this.#suspicionMinMs * settings.suspicionMaxMultiplier,
-        settings.stallTimeoutMs,
-      );
+      const timeoutMs = Math.max(this.#suspicionMinMs * settings.suspicionMaxMultiplier, rollCallMinMs);
       const ping = (row: number): void => this.#ping(row);
       const pingThrough = (helper: number, row: number): number => this.prober.pingThrough(helper, row);
       const expired = (): readonly number[] => this.#suspicions.findExpiredRows(outbox.nowMs);
