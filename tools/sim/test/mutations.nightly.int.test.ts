@@ -9,6 +9,8 @@ import { type Mutation, mutations } from './mutations.ts';
 
 /** A change to the product can change what a seed does, so the search continues with the next seeds. */
 const seedsMax = 30;
+/** The time limit of one mutation, and so of its runs, which share the cores with other nightly tests. */
+const timeoutMs = 900_000;
 
 const dataUrl = (source: string): string => `data:text/javascript,${encodeURIComponent(source)}`;
 
@@ -33,7 +35,7 @@ function failureOf(
   const command =
     'sim' in run
       ? `tools/sim/dist/main.js ${run.sim} --seeds 1 --first-seed ${seed}`
-      : `node_modules/vitest/vitest.mjs run --bail 1 --maxWorkers 1 ${run.vitest}`;
+      : `node_modules/vitest/vitest.mjs run --bail 1 --maxWorkers 1 --testTimeout ${timeoutMs} ${run.vitest}`;
   const env = { ...process.env, NODE_OPTIONS: nodeOptions, NO_COLOR: '1', SEED: String(seed), RUNS: '1' };
   signal.throwIfAborted();
   return new Promise((resolve) => {
@@ -48,7 +50,7 @@ const passedRuns = new Set<string>();
 
 test.for(tonightsShare(mutations).map((one) => [one.guarantee, one.bug, one] as const))(
   '%s: a run fails if %s',
-  { timeout: 900_000 },
+  { timeout: timeoutMs },
   async ([, , mutation], { signal }) => {
     const { file, text, report, seed: firstSeed = 0 } = mutation;
     expect(read(`packages/${file}`).split(text).length - 1, `the occurrences of "${text}" in ${file}`).toBe(
