@@ -1,6 +1,6 @@
 // Reads and ends the pause of a cluster whose database was restored. `schema/schema-origins.ts` defines the rule.
 
-import type { OnRestored, RestorePause } from '@actor/core/plugin';
+import type { RestorePause } from '@actor/core/plugin';
 
 import type { ClusterQuery } from './log/log-tables.ts';
 import { quoteIdentifier } from './schema/schema.ts';
@@ -19,9 +19,4 @@ export function createRestorePause(query: ClusterQuery, schema: string): Restore
       );
     },
   };
-}
-
-/** Tells the node if the database was restored. A host that can't pause passes no callback. */
-export async function reportRestore(pause: RestorePause, onRestored: OnRestored | undefined): Promise<void> {
-  if (onRestored !== undefined && (await pause.isHeld())) onRestored(pause);
 }

@@ -164,11 +164,11 @@ describe.skipIf(!hasPostgres)('a restored database', () => {
   test('is checked without a write, so a store opens on a read-only database', async () => {
     const name = await createShop();
     await sql(server.connectionString, `alter database ${name} set default_transaction_read_only = on`);
-    const onRestored = vi.fn();
-    const context = { clusterName: 'shop', runtime: systemRuntime(), logger: silentLogger, onRestored };
+    const checkRestore = vi.fn(async (pause) => pause.isHeld());
+    const context = { clusterName: 'shop', runtime: systemRuntime(), logger: silentLogger, checkRestore };
     await using store = postgres({ connectionString: urlOf(server, name) }).state(context as never);
     await store.start();
-    expect(onRestored).not.toHaveBeenCalled();
+    expect(checkRestore).toHaveResolvedWith(false);
   });
 
   test('is not assumed after a failover', async () => {

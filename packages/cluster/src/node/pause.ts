@@ -39,6 +39,8 @@ export class Pause implements WorkGate {
   readonly #logger: Logger;
   readonly #runtime: Runtime;
   readonly #restores = new Set<RestorePause>();
+  /** The running calls of `checkRestore`. One that began before a resume may still find the pause held. */
+  readonly #pendingReads = new Set<Promise<void>>();
   readonly #stopController = new AbortController();
   readonly #openListeners = new Set<() => void>();
   readonly #changeListeners = new Set<() => void>();
@@ -108,28 +110,37 @@ export class Pause implements WorkGate {
     });
   }
 
-  /** Pauses this node for as long as a restored database holds its pause. */
-  readonly onRestored = (restore: RestorePause): void => {
-    if (this.#restores.has(restore)) return;
-    this.#change(() => this.#restores.add(restore));
-    void outsideAsyncContext(this.#runtime, () => this.#poll(restore));
+  /** Pauses this node if the database was restored, for as long as it holds its pause. */
+  readonly checkRestore = (restore: RestorePause): Promise<void> => {
+    const read = this.#adoptIfHeld(restore).finally(() => this.#pendingReads.delete(read));
+    this.#pendingReads.add(read);
+    return read;
   };
 
   /** Finds out whether another node has ended the pauses of the restored databases. Never rejects. */
   async refresh(): Promise<void> {
+    await Promise.allSettled(this.#pendingReads);
     await Promise.all([...this.#restores].map((restore) => this.#check(restore)));
   }
 
   /** Ends the pause. @throws the error of a restored database that can't record that. */
   async resume(): Promise<void> {
+    await Promise.allSettled(this.#pendingReads);
     const restores = [...this.#restores];
     await Promise.all(restores.map((restore) => restore.end()));
     for (const restore of restores) this.#change(() => this.#restores.delete(restore));
     this.advanceTo('resumed');
+    await this.refresh();
   }
 
   stop(): void {
     this.#stopController.abort();
+  }
+
+  async #adoptIfHeld(restore: RestorePause): Promise<void> {
+    if (!(await restore.isHeld()) || this.#restores.has(restore)) return;
+    this.#change(() => this.#restores.add(restore));
+    void outsideAsyncContext(this.#runtime, () => this.#poll(restore));
   }
 
   async #poll(restore: RestorePause): Promise<void> {

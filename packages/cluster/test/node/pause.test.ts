@@ -1,5 +1,6 @@
 // Tests a cluster that starts paused: what it holds back, how the pause spreads, and how it ends.
 import { ask, durable, memoryStateStore, message, protocol, tell } from '@actor/core';
+import type { CheckRestore } from '@actor/core/plugin';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { simulatedTime } from '../../../testkit/test/simulated-time.ts';
 import { type ClusterConfig, ClusterManager } from '../../src/index.ts';
@@ -174,6 +175,51 @@ describe('in a cluster', () => {
     await settle(world.node('b').resume());
     await restart();
     expect(pausedNodes('abc')).toBe('');
+  });
+});
+
+describe('on a restored database', () => {
+  /** Starts the nodes. Returns a function with which a node reads the pause, and gets the answer after `delayMs`. */
+  async function startOnRestored(names: string) {
+    const checks = new Map<string, CheckRestore | undefined>();
+    const idle = durable(protocol('idle', {}), { state: () => ({}), on: {} });
+    const shared = Object.assign(memoryStateStore()(), { scope: 'cluster', stop: async () => {} });
+    for (const name of names) {
+      const cluster = world.make(name, { suspectTimeoutMs: 20_000 });
+      cluster.entities(idle, { store: (context) => (checks.set(name, context.checkRestore), shared) });
+      await settle(cluster.start());
+    }
+    await world.agree(names);
+    await advance(1_000);
+    let isHeld = true;
+    return async (name: string, delayMs = 0): Promise<void> =>
+      checks.get(name)?.({
+        async isHeld() {
+          const answer = isHeld;
+          await new Promise<void>((resolve) => world.simulation.after(delayMs, resolve));
+          return answer;
+        },
+        end: async () => void (isHeld = false),
+      });
+  }
+
+  test('resume() waits for a member that has heard of it from another, but has not read the database yet', async () => {
+    const read = await startOnRestored('abc');
+    await settle(Promise.all([read('a'), read('b'), read('c', 3_000)]));
+    const heal = world.network.oneWay(['a'], ['c']);
+    const resuming = world.node('a').resume();
+    await advance(100);
+    heal();
+    expect([(await settle(resuming)).pending, pausedNodes('abc')]).toEqual([[], '']);
+  });
+
+  test.each(['a', 'b'])('a read that %s began before resume() does not pause it afterwards', async (name) => {
+    const read = await startOnRestored('ab');
+    await settle(Promise.all([read('a'), read('b')]));
+    const reading = read(name, 2_000);
+    expect((await settle(world.node('a').resume())).pending).toEqual([]);
+    await settle(reading);
+    expect(pausedNodes('ab')).toBe('');
   });
 });
 

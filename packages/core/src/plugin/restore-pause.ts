@@ -10,7 +10,7 @@ export interface RestorePause {
 }
 
 /**
- * Pauses the node until the pause is not held any more. A plugin calls it before it serves any data of a restored
- * database, and may call it again with the same object.
+ * Reads the record, and pauses the node for as long as it is held. A plugin awaits this before it serves any data of
+ * the database, and may call it again with the same object. Rejects if the record can't be read.
  */
-export type OnRestored = (pause: RestorePause) => void;
+export type CheckRestore = (pause: RestorePause) => Promise<void>;
