@@ -38,6 +38,14 @@ test('a running node applies a change of stallTimeoutMs', async () => {
   await world.agree('abc');
 });
 
+test('a stalled node gets stallTimeoutMs even if the only other member crashes meanwhile', async () => {
+  const world = new World();
+  await world.of('abc', { stallTimeoutMs: 60_000 });
+  world.crash('b');
+  const events = await eventsAfterStall(world, 40_000);
+  expect(events.filter((event) => event.startsWith('dead'))).toEqual(['dead b']);
+});
+
 test.each([
   ['one member', 'j'],
   ['all other members', 'bcdefghij'],

@@ -21,6 +21,9 @@ export interface RollCallOptions {
   readonly peers: ProbeOrder;
   /** The time after which a silent member counts as unreachable, even if no suspicion of it has expired. */
   readonly deadlineMs: number;
+  /** The time before which a silent member with an open connection counts as stalled, and not as unreachable. */
+  readonly stallDeadlineMs: number;
+  readonly isLinked: (row: number) => boolean;
   readonly ping: (row: number) => void;
   /** Asks a helper to ping a member. Returns the sequence number of the ack. */
   readonly pingThrough: (helper: number, row: number) => number;
@@ -138,9 +141,10 @@ export class RollCall {
 
   /** Starts the last call and returns true, unless the outcome still depends on a silent member. */
   #startLastCall(nowMs: number): boolean {
-    const { settings, deadlineMs, ping, expired } = this.#options;
+    const { settings, deadlineMs, stallDeadlineMs, isLinked, ping, expired } = this.#options;
     const unreachable = this.#findUnreachable();
-    if (unreachable.length > expired().length && nowMs < deadlineMs) return false;
+    const isEarly = nowMs < deadlineMs || (nowMs < stallDeadlineMs && unreachable.some(isLinked));
+    if (unreachable.length > expired().length && isEarly) return false;
     this.#lastCalled = new Set(unreachable);
     this.#dueMs = nowMs + settings.probeTimeoutMs;
     for (const row of unreachable) ping(row);

@@ -254,8 +254,10 @@ export class Swim {
       const pingThrough = (helper: number, row: number): number => this.prober.pingThrough(helper, row);
       const expired = (): readonly number[] => this.#suspicions.findExpiredRows(outbox.nowMs);
       const deadlineMs = outbox.nowMs + timeoutMs;
+      const stallDeadlineMs = outbox.nowMs + settings.stallTimeoutMs;
+      const isLinked = (row: number): boolean => this.#isLinked(row);
       this.#rollCall = new RollCall(
-        { settings, peers: this.peers, deadlineMs, ping, pingThrough, expired },
+        { settings, peers: this.peers, deadlineMs, stallDeadlineMs, isLinked, ping, pingThrough, expired },
         outbox.nowMs,
       );
     }
@@ -439,10 +441,12 @@ export class Swim {
     return suspicionMultiplier * Math.max(1, Math.log10(this.members.liveCount)) * probeIntervalMs;
   }
 
+  #isLinked(row: number): boolean {
+    return this.#connectedIncarnations.get(this.members.nodeId(row)) === this.members.incarnation(row);
+  }
+
   #applyStallTimeout(row: number): void {
-    const isLinked =
-      this.#connectedIncarnations.get(this.members.nodeId(row)) === this.members.incarnation(row);
-    this.#suspicions.extend(row, isLinked ? this.#options.settings.stallTimeoutMs : 0);
+    this.#suspicions.extend(row, this.#isLinked(row) ? this.#options.settings.stallTimeoutMs : 0);
   }
 
   #markDeadOrLeft(row: number, verdict: Verdict): void {
