@@ -9,6 +9,7 @@ import {
   pollUntilNoNodesRemain,
 } from './cluster-change.ts';
 import type { Pause } from './pause.ts';
+import type { PauseExchange } from './pause-exchange.ts';
 
 /** The result of {@link ClusterManager.resume}. */
 export interface ClusterResume {
@@ -25,15 +26,20 @@ export async function resumeCluster(
 ): Promise<ClusterResume> {
   const { timeoutMs, signal } = clusterChangeOptions.read(options);
   const { pause } = node;
-  const { runtime } = node.settings.config;
+  const { runtime, nodeId } = node.settings.config;
   const untilMs = runtime.monotonicMs() + timeoutMs;
   node.requireIncarnation();
   signal?.throwIfAborted();
   const wasPaused = pause.isPaused;
+  const exchange = (): PauseExchange => node.requireIncarnation().components.pauseExchange;
   // The work that starts now must not count as part of the caller's handler or trace.
-  if (wasPaused) await outsideAsyncContext(runtime, () => pause.resume());
+  if (wasPaused)
+    await outsideAsyncContext(runtime, async () => {
+      await pause.resume();
+      exchange().askPeersAgain();
+    });
   await pause.stored;
   const lagging = (): readonly NodeId[] =>
-    node.requireIncarnation().components.pauseExchange.laggingPeers.toSorted();
+    [...exchange().laggingPeers, ...(wasPaused && pause.mayBePaused ? [nodeId] : [])].toSorted();
   return { wasPaused, pending: await pollUntilNoNodesRemain(lagging, runtime, untilMs, signal) };
 }

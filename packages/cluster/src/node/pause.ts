@@ -39,13 +39,12 @@ export class Pause implements WorkGate {
   readonly #logger: Logger;
   readonly #runtime: Runtime;
   readonly #restores = new Set<RestorePause>();
-  /** The running calls of `checkRestore`. One that began before a resume may still find the pause held. */
-  readonly #pendingReads = new Set<Promise<void>>();
   readonly #stopController = new AbortController();
   readonly #openListeners = new Set<() => void>();
   readonly #changeListeners = new Set<() => void>();
   #state: PauseState;
   #hasHeardFromPeers = false;
+  #runningCheckCount = 0;
   #storage: PauseStorage | undefined;
   /** Resolves when the current state is stored. Never rejects. */
   stored: Promise<void> = Promise.resolve();
@@ -63,6 +62,11 @@ export class Pause implements WorkGate {
 
   get isPaused(): boolean {
     return this.#state === 'paused' || this.#restores.size > 0;
+  }
+
+  /** True also while a check for a restore is running, because it may have read the database before a resume. */
+  get mayBePaused(): boolean {
+    return this.isPaused || this.#runningCheckCount > 0;
   }
 
   get isOpen(): boolean {
@@ -111,36 +115,32 @@ export class Pause implements WorkGate {
   }
 
   /** Pauses this node if the database was restored, for as long as it holds its pause. */
-  readonly checkRestore = (restore: RestorePause): Promise<void> => {
-    const read = this.#adoptIfHeld(restore).finally(() => this.#pendingReads.delete(read));
-    this.#pendingReads.add(read);
-    return read;
+  readonly checkRestore = async (restore: RestorePause): Promise<void> => {
+    this.#runningCheckCount += 1;
+    try {
+      if (!(await restore.isHeld()) || this.#restores.has(restore)) return;
+      this.#change(() => this.#restores.add(restore));
+      void outsideAsyncContext(this.#runtime, () => this.#poll(restore));
+    } finally {
+      this.#runningCheckCount -= 1;
+    }
   };
 
   /** Finds out whether another node has ended the pauses of the restored databases. Never rejects. */
   async refresh(): Promise<void> {
-    await Promise.allSettled(this.#pendingReads);
     await Promise.all([...this.#restores].map((restore) => this.#check(restore)));
   }
 
   /** Ends the pause. @throws the error of a restored database that can't record that. */
   async resume(): Promise<void> {
-    await Promise.allSettled(this.#pendingReads);
     const restores = [...this.#restores];
     await Promise.all(restores.map((restore) => restore.end()));
     for (const restore of restores) this.#change(() => this.#restores.delete(restore));
     this.advanceTo('resumed');
-    await this.refresh();
   }
 
   stop(): void {
     this.#stopController.abort();
-  }
-
-  async #adoptIfHeld(restore: RestorePause): Promise<void> {
-    if (!(await restore.isHeld()) || this.#restores.has(restore)) return;
-    this.#change(() => this.#restores.add(restore));
-    void outsideAsyncContext(this.#runtime, () => this.#poll(restore));
   }
 
   async #poll(restore: RestorePause): Promise<void> {

@@ -180,12 +180,12 @@ describe('in a cluster', () => {
 
 describe('on a restored database', () => {
   /** Starts the nodes. Returns a function with which a node reads the pause, and gets the answer after `delayMs`. */
-  async function startOnRestored(names: string) {
+  async function startOnRestored(names: string, config: Partial<ClusterConfig> = {}) {
     const checks = new Map<string, CheckRestore | undefined>();
     const idle = durable(protocol('idle', {}), { state: () => ({}), on: {} });
     const shared = Object.assign(memoryStateStore()(), { scope: 'cluster', stop: async () => {} });
     for (const name of names) {
-      const cluster = world.make(name, { suspectTimeoutMs: 20_000 });
+      const cluster = world.make(name, config);
       cluster.entities(idle, { store: (context) => (checks.set(name, context.checkRestore), shared) });
       await settle(cluster.start());
     }
@@ -220,6 +220,22 @@ describe('on a restored database', () => {
     expect((await settle(world.node('a').resume())).pending).toEqual([]);
     await settle(reading);
     expect(pausedNodes('ab')).toBe('');
+  });
+
+  test.each(['a', 'b'])('resume() reports %s at its timeout if a read of that node hangs', async (name) => {
+    const read = await startOnRestored('ab');
+    await settle(Promise.all([read('a'), read('b')]));
+    void read(name, 600_000);
+    const startMs = world.simulation.nowMs;
+    expect((await settle(world.node('a').resume({ timeoutMs: 1_000 }))).pending).toEqual([name]);
+    expect(world.simulation.nowMs - startMs).toBeLessThan(1_100);
+  });
+
+  test('resume() waits for the members of a cluster that was resumed before', async () => {
+    const read = await startOnRestored('ab', { startPaused: true });
+    await settle(world.node('a').resume());
+    await settle(Promise.all([read('a'), read('b')]));
+    expect([(await settle(world.node('a').resume())).pending, pausedNodes('ab')]).toEqual([[], '']);
   });
 });
 
